@@ -42,7 +42,7 @@ test.each(IS_HUNT ? ["--board=virtual", "--emulated"] : ["--board=virtual"])(
     await shows(/dark/);
     await toggle("Link");
     await pressOn(page.getByRole("slider", { name: "temperature" }), "Home");
-    const degrees = page.getByRole("spinbutton", { name: "temperature" });
+    const degrees = page.getByRole("textbox", { name: "temperature" });
     expect(await degrees.inputValue()).toBe("-40");
     await typeInto(degrees, "-12.5");
     await toggle("Power");
@@ -84,7 +84,7 @@ test("the page runs a command, and offers only the states that can be set", {
   await page.goto(/http:\S+/.exec(dev.said())?.[0] ?? "");
   await page.getByRole("button", { name: "Run open" }).click();
   await page.getByText("door: open").waitFor();
-  await page.getByText("open: done").waitFor();
+  await page.getByRole("status").getByText("open: done").waitFor();
   await page.getByLabel("New value of Upper limit").fill("10");
   await page.keyboard.press("Enter");
   await page.getByText('"limit" must be a number from 0 to 9').waitFor();

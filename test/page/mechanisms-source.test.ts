@@ -10,7 +10,7 @@ const ACTS = /\buseAction\(|<(?:Form|PartedForm|TitleForm|Remove|Editor|TableEdi
 
 /** These files have a mechanism, or work for a caller that uses one. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
-  "calls fetch(), and not ask()": ["store.ts", "dev/board-page.tsx"],
+  "calls fetch(), and not ask()": ["store.ts", "dev/exchange.ts"],
   "loads in an effect, and not with useAnswer() or useLoad()": [
     // It shows its rows while they come, and has its own button to calculate again.
     "pages/reports/reports.tsx",
@@ -22,13 +22,13 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "notes/note-data.ts",
     "pages/wall/screen-login.tsx",
     "pages/device/raw-messages.tsx",
-    "dev/board-page.tsx",
+    "dev/exchange.ts",
     // The newest wish for a value counts, and the control shows what becomes of it.
     "controls/control.tsx",
   ],
   "says that it is loading without Pending": ["components/loading.tsx", "graph/graph.tsx"],
   "has a form that can be cancelled, but lacks data-unsaved": [],
-  "starts a page without watchPresses() and unlessSilent()": ["dev/board-page.tsx"],
+  "starts a page without watchPresses() and unlessSilent()": [],
 };
 
 function faultsOf(text: string): string[] {

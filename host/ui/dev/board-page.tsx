@@ -2,101 +2,94 @@
 
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { handledElsewhere, ignoring } from "../../../protocols/dropped-errors.ts";
-import type { Action, BoardView, DevState } from "../../develop/web/types.ts";
-import { after } from "../clock.ts";
+import type { BoardView, DevState } from "../../develop/web/types.ts";
+import { after, nowMs } from "../clock.ts";
+import { timeText } from "../format.ts";
+import { unlessSilent } from "../freshness.ts";
+import { watchPresses } from "../presses.ts";
 import { AppPanels } from "./app-panels.tsx";
+import { Switch } from "./controls.tsx";
+import { type Act, exchange } from "./exchange.ts";
 import { GroupBoards } from "./group-boards.tsx";
-import { PartCard, Switch } from "./part-card.tsx";
+import { PartCards } from "./part-card.tsx";
 import { Pins } from "./pins.tsx";
+import { Problems } from "./problems.tsx";
 
 const POLL_MS = 150;
-let turn: Promise<unknown> = Promise.resolve();
-
-/** Requests take turns, so that actions keep their order and no answer undoes a newer one. */
-function exchange(action?: Action): Promise<DevState> {
-  const post = {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify(action),
-  };
-  const answer = turn.then(async () => {
-    const json = await (await fetch("state", action && post)).json();
-    if (json.path === undefined) throw new Error(json.error.message);
-    return json;
-  });
-  turn = answer.catch(handledElsewhere);
-  return answer;
-}
 
 function App() {
-  const [state, setState] = useState<DevState>();
+  const [heard, setHeard] = useState<{ readonly state: DevState; readonly atMs: number }>();
   const [isLost, setLost] = useState(false);
-  const [failure, setFailure] = useState("");
+  const take = (state: DevState): void => {
+    setHeard({ state, atMs: nowMs() });
+    setLost(false);
+  };
   useEffect(() => {
     const poll = async (): Promise<void> => {
-      const read = await exchange().catch(ignoring("TypeError"));
-      setLost(read === undefined);
-      if (read !== undefined) setState(read);
+      await unlessSilent(exchange()).then(take, () => setLost(true));
       after(POLL_MS, poll);
     };
     void poll();
   }, []);
-  const act = (action: Action): Promise<void> => {
-    setFailure("");
-    return exchange(action).then(setState, (error: Error) => setFailure(error.message));
+  const act: Act = async (action) => {
+    const answer = await unlessSilent(exchange(action));
+    // The answer to a command can be older than the last poll.
+    if (action.kind !== "command") take(answer);
+    return answer;
   };
-  const problem = isLost
-    ? "tardi dev does not answer. The page shows its last state."
-    : state?.error || failure;
-  return (
-    <main class="dev">
-      <h1>
-        {state?.path ?? "tardi dev"} <span class="quiet">{placeOf(state)}</span>
-      </h1>
-      {problem && (
-        <pre role="alert" class="failure">
-          {problem}
-        </pre>
-      )}
-      {state?.group && <GroupBoards {...state.group} act={act} />}
-      {state?.board && <Board {...state.board} act={act} />}
-      {state?.app && <AppPanels {...state.app} act={act} />}
-      <section class="panel" aria-labelledby="log">
-        <h2 id="log">Log, newest first</h2>
-        <pre>{state?.log.toReversed().join("\n")}</pre>
-      </section>
-    </main>
-  );
-}
-
-function Board({
-  isPowered,
-  isLinked,
-  parts,
-  pins,
-  act,
-}: BoardView & { readonly act: (action: Action) => Promise<void> }) {
+  const state = heard?.state;
   return (
     <>
-      <div class="panel actions">
-        <Switch label="Power" isOn={isPowered} set={(isOn) => act({ kind: "power", isOn })} />
-        <Switch label="Link" isOn={isLinked} set={(isOn) => act({ kind: "link", isOn })} />
+      <div class="problems" role="alert">
+        {isLost ? (
+          <p class="banner">
+            tardi dev does not answer, so the state of the board is unknown.
+            {heard && ` It last answered at ${timeText(heard.atMs, nowMs())}.`} The page reconnects
+            automatically.
+          </p>
+        ) : (
+          state && <Problems state={state} act={act} />
+        )}
       </div>
-      {parts.length === 0 && <p>To see parts here, list them in a wiring.yaml beside the app.</p>}
-      <div class="columns">
-        {parts.map((part) => (
-          <PartCard key={part.name} part={part} act={act} />
-        ))}
-      </div>
-      <Pins pins={pins} file="pins.vcd" />
+      <main class="dev">
+        <h1>
+          {state?.path ?? "tardi dev"} {state && !isLost && <span class="quiet">{placeOf(state)}</span>}
+        </h1>
+        {/* The panels stay in the page, so that they keep what was typed. */}
+        <div hidden={isLost}>
+          {state?.group && <GroupBoards {...state.group} act={act} />}
+          {state?.board && <Board board={state.board} act={act} />}
+          {state?.board && state.app && <AppPanels app={state.app} board={state.board} act={act} />}
+        </div>
+        <section class="panel" aria-labelledby="log">
+          <h2 id="log">Log, newest first</h2>
+          <pre>{state?.log.toReversed().join("\n")}</pre>
+        </section>
+      </main>
     </>
   );
 }
 
-function placeOf({ board, group }: Partial<DevState> = {}): string {
+function Board({ board, act }: { readonly board: BoardView; readonly act: Act }) {
+  return (
+    <>
+      <div class="panel actions">
+        <Switch label="Power" isOn={board.isPowered} set={(isOn) => act({ kind: "power", isOn })} />
+        <Switch label="Link" isOn={board.isLinked} set={(isOn) => act({ kind: "link", isOn })} />
+      </div>
+      {board.parts.length === 0 && <p>To see parts here, list them in a wiring.yaml beside the app.</p>}
+      <div class="columns">
+        <PartCards board={board} act={act} />
+      </div>
+      <Pins board={board} file="pins.vcd" />
+    </>
+  );
+}
+
+function placeOf({ board, group }: DevState): string {
   if (group) return `on the ${group.members.length} boards of the group "${group.name}"`;
   return board ? `on ${board.title}` : "is not running yet";
 }
 
+watchPresses();
 render(<App />, document.getElementById("app") as HTMLElement);

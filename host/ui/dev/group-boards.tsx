@@ -1,11 +1,11 @@
 /** The boards of a group side by side. Their roles and switches come first, so that a phone shows those together too. */
-import type { Action, GroupView, MemberView } from "../../develop/web/types.ts";
+import type { GroupView, MemberView } from "../../develop/web/types.ts";
 import { AppPanels } from "./app-panels.tsx";
+import { Switch } from "./controls.tsx";
+import type { Act } from "./exchange.ts";
 import { BoardNumber } from "./panel.tsx";
-import { PartCard, Switch } from "./part-card.tsx";
+import { PartCards } from "./part-card.tsx";
 import { Pins } from "./pins.tsx";
-
-type Act = (action: Action) => Promise<void>;
 
 interface MemberProps {
   readonly member: MemberView;
@@ -52,22 +52,17 @@ function Details({ member: { number, board, app }, act }: MemberProps) {
     <BoardNumber.Provider value={number}>
       <div>
         <h2>Parts and states of board {number}</h2>
-        {board.parts.map((part) => (
-          <PartCard key={part.name} part={part} act={act} />
-        ))}
-        {app && board.isPowered && board.isLinked ? (
-          <AppPanels {...app} act={act} />
-        ) : (
-          <p class="panel quiet">The board's states are unknown while it has no power or no link.</p>
-        )}
-        <Pins pins={board.pins} file={`pins.vcd?board=${number}`} />
+        <PartCards board={board} act={act} />
+        {app && <AppPanels app={app} board={board} act={act} />}
+        <Pins board={board} file={`pins.vcd?board=${number}`} />
       </div>
     </BoardNumber.Provider>
   );
 }
 
 /** The last report of a board that cannot send would show a second board on duty. */
-function roleOf({ board, role }: MemberView): string {
+function roleOf({ board, app, role }: MemberView): string {
   if (!board.isPowered) return "no power";
+  if (board.isLinked && app?.stopped) return "stopped";
   return board.isLinked && role !== undefined ? role : "unknown";
 }

@@ -1,19 +1,61 @@
 /** One simulated part: what it shows, and the buttons and sliders that act on it. */
-import { useState } from "preact/hooks";
-import type { Action, ControlView, PartView } from "../../develop/web/types.ts";
+import type { BoardView, InputView, PartView } from "../../develop/web/types.ts";
+import { fieldText } from "../typed-number.ts";
+import { Dial, PushButton } from "./controls.tsx";
+import type { Act } from "./exchange.ts";
 import { Panel } from "./panel.tsx";
 
-/** A range with more steps gets only a field for the number. */
-const SLIDER_STEPS_MAX = 100_000;
-
-interface PartProps {
-  readonly part: PartView;
-  readonly act: (action: Action) => Promise<void>;
+/** Shows a card for each part, and one for the inputs that no part drives. */
+export function PartCards({
+  board: { parts, inputs, pinPrefix },
+  act,
+}: {
+  readonly board: BoardView;
+  readonly act: Act;
+}) {
+  return (
+    <>
+      {parts.map((part) => (
+        <PartCard key={part.name} part={part} pinPrefix={pinPrefix} act={act} />
+      ))}
+      {inputs.length > 0 && (
+        <Panel name="Inputs without a part">
+          {inputs.map((input) => (
+            <Input key={input.name} {...input} act={act} />
+          ))}
+        </Panel>
+      )}
+    </>
+  );
 }
 
-export function PartCard({ part, act }: PartProps) {
+function Input({ name, value, volts, act }: InputView & { readonly act: Act }) {
+  const set = (to: number) => act({ kind: "drive", input: name, value: to });
+  if (volts === undefined)
+    return (
+      <PushButton
+        button={`Pulse ${name}`}
+        label={`${name} high`}
+        value={value}
+        set={set}
+        click={() => act({ kind: "pulse", input: name })}
+      />
+    );
+  const unit = `% (${fieldText(Number(volts.toFixed(2)))}\u00a0V)`;
+  return <Dial control={{ name, value, unit, low: 0, high: 100, step: 0.1 }} set={set} />;
+}
+
+function PartCard({
+  part,
+  pinPrefix,
+  act,
+}: {
+  readonly part: PartView;
+  readonly pinPrefix: string;
+  readonly act: Act;
+}) {
   const { name, title, pins, controls, lines, pixels, lights = [] } = part;
-  const leads = Object.entries(pins).map(([lead, pin]) => `${lead} at GP${pin}`);
+  const leads = Object.entries(pins).map(([lead, pin]) => `${lead} at ${pinPrefix}${pin}`);
   return (
     <Panel name={name} detail={[title, ...leads].join(", ")}>
       {lights.map((color, at) => (
@@ -24,9 +66,22 @@ export function PartCard({ part, act }: PartProps) {
       ) : (
         lines.length > 0 && <pre>{lines.join("\n")}</pre>
       )}
-      {controls.map((control) => (
-        <Control key={control.name} part={part} control={control} act={act} />
-      ))}
+      {controls.map((control) => {
+        const target = { part: name, control: control.name };
+        const set = (value: number) => act({ kind: "set", ...target, value });
+        return control.isSwitch ? (
+          <PushButton
+            key={control.name}
+            button="Click"
+            label={control.name}
+            value={control.value}
+            set={set}
+            click={() => act({ kind: "click", ...target })}
+          />
+        ) : (
+          <Dial key={control.name} control={control} set={set} />
+        );
+      })}
     </Panel>
   );
 }
@@ -39,64 +94,5 @@ function Display({ pixels, label }: { readonly pixels: readonly string[]; readon
     <svg class="oled" role="img" aria-label={label} viewBox={`0 0 ${pixels[0]?.length} ${pixels.length}`}>
       <path d={runs.join("")} />
     </svg>
-  );
-}
-
-function Control({ part, control, act }: PartProps & { readonly control: ControlView }) {
-  const { name, value, low, high, step, unit, isSwitch } = control;
-  const [draft, setDraft] = useState<string>();
-  const target = { part: part.name, control: name };
-  const set = (to: number) => act({ kind: "set", ...target, value: to });
-  if (isSwitch)
-    return (
-      <div class="actions">
-        <button type="button" class="primary" onClick={() => act({ kind: "click", ...target })}>
-          Click
-        </button>
-        <Switch label={name} isOn={value === 1} set={(isOn) => set(Number(isOn))} />
-      </div>
-    );
-  const input = {
-    min: low,
-    max: high,
-    value: draft ?? Number(value.toPrecision(7)),
-    onInput: (event: { currentTarget: HTMLInputElement }) => setDraft(event.currentTarget.value),
-    onChange: async ({ currentTarget: { value: text } }: { currentTarget: HTMLInputElement }) => {
-      if (text !== "") await set(Number(text));
-      setDraft((now) => (now === text ? undefined : now));
-    },
-  };
-  return (
-    <div class="dial">
-      <span>
-        {name} <small>{unit}</small>
-      </span>
-      {(high - low) / step <= SLIDER_STEPS_MAX && (
-        <input type="range" aria-label={name} step={step} {...input} />
-      )}
-      <input
-        type="number"
-        aria-label={name}
-        step="any"
-        onWheel={(event) => event.currentTarget.blur()}
-        {...input}
-      />
-    </div>
-  );
-}
-
-export function Switch({
-  label,
-  isOn,
-  set,
-}: {
-  readonly label: string;
-  readonly isOn: boolean;
-  readonly set: (isOn: boolean) => void;
-}) {
-  return (
-    <button type="button" role="switch" aria-checked={isOn} onClick={() => set(!isOn)}>
-      {label}
-    </button>
   );
 }

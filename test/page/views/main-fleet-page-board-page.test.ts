@@ -12,6 +12,7 @@ import {
   find,
   go,
   has,
+  lacks,
   loaded,
   shows,
   styles,
@@ -233,17 +234,25 @@ describe("the fleet server's page", () => {
 });
 
 describe("the page of tardi dev", () => {
-  const BOARD = { title: "Pico", isPowered: true, isLinked: false, parts: [], pins: [] };
+  const BOARD = {
+    title: "Pico",
+    pinPrefix: "GP",
+    isPowered: true,
+    isLinked: true,
+    parts: [],
+    inputs: [],
+    pins: [],
+  };
   async function dev(more: object): Promise<void> {
-    const state = { path: "app.ts", log: ["old", "new"], ...more };
+    const state = { path: "app.ts", warnings: [], log: ["old", "new"], ...more };
     serve({ state, "POST state": state });
     await load(() => import("../../../host/ui/dev/board-page.tsx"));
   }
   const actions = () => writes().map(([, body]) => body);
 
-  test("shows the board and its pins, and keeps them when the program stops answering", async () => {
+  test("shows the board and its pins, and claims nothing while the program is gone or frozen", async () => {
     await dev({ board: { ...BOARD, pins: [{ pin: 2, state: "low", trace: "001x" }] } });
-    shows(`app.ts on Pico (on)[Power] [Link] To see parts here, list them in a wiring.yaml beside the app.
+    shows(`app.ts on Pico (on)[Power] (on)[Link] To see parts here, list them in a wiring.yaml beside the app.
       Pins in the last 10 seconds Export as VCD<pins.vcd> GP2 low Log, newest first new old`);
     expect([attributes("path", "d"), styles(".light")]).toEqual([
       ["M0 9H2L2 1H3L3 9V1h.5V9H4"],
@@ -251,16 +260,81 @@ describe("the page of tardi dev", () => {
     ]);
     serve({ "POST state": { error: { message: "Not now." } } });
     await click("Power");
-    has("Not now.");
-    hold("POST state");
+    has("[Power] Not now.");
+    expect(actions()).toEqual([{ kind: "power", isOn: false }]);
     serve({ state: unreachable });
     expect(await isReadEvery(150, "state")).toBe(true);
-    has("on Pico tardi dev does not answer.");
-    await click("Link");
+    const lost = `tardi dev does not answer, so the state of the board is unknown. It last answered at 12:00.
+      The page reconnects automatically. app.ts Log, newest first new old`;
+    shows(lost);
+    serve({ state: { path: "app.ts", warnings: [], log: ["old", "new"], board: BOARD } });
+    await pass(150);
+    lacks("does not answer");
+    hold("state");
+    await pass(150);
+    await pass(15 * SECOND);
+    shows(lost);
+  });
+
+  test.each([
+    ["the board has no power", { isPowered: false }, {}],
+    ["the board has no link", { isLinked: false }, {}],
+    ["the app is stopped", {}, { stopped: "It failed." }],
+  ])("lists no state as present while %s", async (why, board, app) => {
+    const settings = [
+      { name: "cooling", value: true, isReadOnly: true },
+      { name: "fan", value: true },
+    ];
+    await dev({ board: { ...BOARD, ...board }, app: { settings, commands: [], ...app } });
+    has(`The values are unknown while ${why}.`);
+    has("cooling: unknown fan: unknown {} [Set fan]");
+  });
+
+  test("has a banner for each problem, and restarts a stopped app", async () => {
+    const app = { settings: [], commands: [], trap: "app.ts:4", problem: "Dry." };
+    await dev({ board: BOARD, app, error: "app.ts:1", warnings: ["No buton."] });
+    await click("Hide", 1);
+    shows(
+      `The build has failed. The previous build is still running. app.ts:1
+      The app had a runtime error: app.ts:4 [Hide] Warning: No buton. [Hide]`,
+      ".problems",
+    );
+    const member = { number: 2, role: "duty", board: BOARD, app: { ...app, stopped: "It failed." } };
+    await dev({ group: { name: "pumps", members: [member] } });
+    has(
+      "The app on board 2 is stopped. It failed. Its last error: app.ts:4 [Restart the app] The app on board 2 has logged: Dry.",
+    );
+    expect(attributes("[data-role]", "data-role")).toEqual(["stopped"]);
+    await click("Restart the app");
+    expect(actions()).toEqual([{ kind: "command", line: "restart-app", board: 2 }]);
+  });
+
+  test("drives inputs, reads numbers as people type them, and answers at the control that was used", async () => {
+    const inputs = [
+      { name: "GP3", value: 0 },
+      { name: "ADC1", value: 50, volts: 1.65 },
+    ];
+    const app = { settings: [{ name: "goal", value: 5 }], commands: [{ name: "stir", usage: "" }] };
+    await dev({ board: { ...BOARD, inputs }, app, result: "stir: done" });
+    for (const button of ["Pulse GP3", "GP3 high", "Run stir"]) await click(button);
+    has("[Run stir] stir: done");
+    await fill({ ADC1: "12,5" }, 1);
+    await fill({ "New value of goal": "5 K" });
+    await click("Set goal");
+    has("[Set goal] Enter a number such as 4.5, without a unit.");
     expect(actions()).toEqual([
-      { kind: "power", isOn: false },
-      { kind: "link", isOn: true },
+      { kind: "pulse", input: "GP3" },
+      { kind: "drive", input: "GP3", value: 1 },
+      { kind: "command", line: "stir " },
+      { kind: "drive", input: "ADC1", value: 12.5 },
     ]);
+    const answer = hold("POST state");
+    for (const _ of [1, 2]) await click("Run stir");
+    expect([await isReadEvery(150, "state"), actions().length]).toEqual([true, 1]);
+    await answer({ error: { message: "Too fast." } });
+    has("[Run stir] Too fast.");
+    await fill({ ADC1: "101" }, 1);
+    has("{101} Too fast. The value is unchanged.");
   });
 
   test("shows each board of a group, hides what a silent one last reported, and names the board in each action", async () => {
@@ -275,9 +349,9 @@ describe("the page of tardi dev", () => {
     await dev({ group: { name: "pumps", members } });
     has('app.ts on the 3 boards of the group "pumps"');
     expect(attributes("[data-role]", "data-role")).toEqual(["no power", "duty", "unknown"]);
-    has("board 1 The board's states are unknown");
+    has("board 1 Settings and states The values are unknown");
     has("board 2 Settings and states pump: on");
-    has("board 3 The board's states are unknown");
+    has("board 3 Settings and states The values are unknown");
     expect(attributes("a", "href")).toEqual([1, 2, 3].map((number) => `pins.vcd?board=${number}`));
     await dev({ group: { name: "pumps", members: [members[1]] } });
     await click("Wire");
@@ -307,7 +381,7 @@ describe("the page of tardi dev", () => {
     await dev({ board: { ...BOARD, parts }, app: { settings, commands: [{ name: "stir", usage: "" }] } });
     shows(
       `knob Part, out at GP4 a (primary)[Click] (on)[pressed] heat K {0.3} {0.3} wide K {0.3} oled Part
-      Settings and states (on)[fan] door: on goal: 5 {} [Set goal] text: x {} [Set text] Commands {} [Run stir] The log shows the results.`,
+      Settings and states (on)[fan] door: on goal: 5 {} [Set goal] text: x {} [Set text] Commands {} [Run stir]`,
       ".columns",
     );
     expect([attributes(".oled", "viewBox"), attributes("path", "d"), styles(".light")]).toEqual([
@@ -316,7 +390,8 @@ describe("the page of tardi dev", () => {
       [{ background: "#0000ff" }],
     ]);
     expect(attributes("form input", "placeholder")).toEqual(["1 to 9", "", "name=value"]);
-    await fill({ heat: "", wide: "12", "New value of text": "007", "Arguments of stir": "n=1" });
+    await fill({ heat: "" }, 1);
+    await fill({ wide: "12", "New value of text": "007", "Arguments of stir": "n=1" });
     has("wide K {0.3}");
     for (const button of ["Click", "pressed", "fan", "Set text", "Run stir"]) await click(button);
     expect(actions()).toEqual([
