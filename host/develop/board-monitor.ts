@@ -1,9 +1,9 @@
 /** Keeps a link to one board without a gateway, receives its records, and sends it commands. */
 import { ReportedFailure } from "../../boards/toolchain/debug/reported-failure.ts";
 import { detailedTrapText } from "../../boards/toolchain/debug/trap-text.ts";
-import { type ErrorCode, errorCodeOf, TardigradeError } from "../../protocols/error.ts";
+import { errorCodeOf, TardigradeError } from "../../protocols/error.ts";
 import type { Message, Shadow } from "../../protocols/messages.generated.ts";
-import { ERRORS } from "../../protocols/table.ts";
+import { ERRORS, type ErrorCode } from "../../protocols/table.ts";
 import { textOf } from "../gateway/data/state/device-error.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
