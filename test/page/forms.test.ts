@@ -17,7 +17,7 @@ test.each([
   using _ = vi.spyOn(Intl, "NumberFormat").mockImplementation(
     class {
       formatToParts = format.formatToParts.bind(format);
-    },
+    } as never,
   );
   for (const value of [22.5, -0.25, 1234.5, 1_234_567])
     expect([numberIn(format.format(value)), numberIn(fieldText(value))]).toEqual([value, value]);

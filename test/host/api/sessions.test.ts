@@ -102,7 +102,7 @@ test.each([
 test("the page loads while the sessions cannot be read, and the API says why it does not answer", async () => {
   const find = () => Promise.reject(new TardigradeError("LINK_DOWN", "The database does not answer."));
   await using rig = await apiRig(standIn({ sessionStore: { find } }));
-  const headers = { cookie: setCookie("s".repeat(43), {}).split(";")[0] };
+  const headers = { cookie: setCookie("s".repeat(43), { secure: false, path: "/", maxAgeS: 1 }) };
   const answers = await Promise.all(["/", "/api/session"].map((path) => rig.ask(path, { headers })));
   expect(answers.map(({ json }) => json?.error?.code === "LINK_DOWN")).toEqual([false, true]);
 });
