@@ -62,7 +62,9 @@ export class Silences {
         "A silence must last between a second and a year. To ignore an alert permanently, use the setting alerts.ignore.",
       );
     if (!(fromMs + forMs > createdMs && fromMs <= createdMs + SILENCE_MS_MAX))
-      throw requestError("A silence must end in the future, and begin within a year.");
+      throw requestError(
+        `A silence must end in the future, and begin within a year. This one would begin in the year ${new Date(fromMs).getUTCFullYear()}.`,
+      );
     if (this.list().length >= SILENCES_MAX)
       throw new TardigradeError(
         "QUEUE_FULL",

@@ -25,7 +25,12 @@ afterAll(async () => {
 test("a program reads, changes and takes back settings, and sees no secret", async () => {
   const asked = await rig.ask("/api/config?key=mqtt", { headers });
   expect(asked.json).toMatchObject({ version: 0 });
-  expect(asked.json.settings).toContainEqual({ key: "mqtt.password", value: "[redacted]", from: "file" });
+  expect(asked.json.settings).toContainEqual({
+    key: "mqtt.password",
+    value: "[redacted]",
+    from: "file",
+    isLive: false,
+  });
   const change = (body: unknown) => rig.ask("/api/config", { method: "PATCH", headers, body });
   expect((await change({ set: { "mqtt.port": 2883, "mqtt.password": "new-secret" } })).json).toEqual({
     version: 1,

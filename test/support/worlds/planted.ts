@@ -122,7 +122,7 @@ export const FAMILIES = {
     ),
     participant(
       "doubt is forgotten in a crash",
-      "await this.#journal.open()) this.#doubt(entry);",
+      "await this.#journal.open()) within(noContext(), () => this.#doubt(entry));",
       "await this.#journal.open());",
     ),
     participant("3PC: a late pre-commit is taken after a promise", "ballot < (entry.promised ?? 0)", "false"),
@@ -158,7 +158,7 @@ export const FAMILIES = {
     ),
     choreography(
       "choreography: not taken up after a crash",
-      "await this.#journal.open()) this.#wake(keyOf(entry));",
+      "await this.#journal.open()) within(noContext(), () => this.#wake(keyOf(entry)));",
       "await this.#journal.open());",
     ),
     choreography(

@@ -82,7 +82,7 @@ test("a silence hides nobody else, and not before it begins", async () => {
   for (const [wrong, says] of [
     [{ match: { device: "pmup" } }, 'did you mean "pump"'],
     [{ match: { devices: "pump" } }, '"devices" is not valid'],
-    [{ fromMs: world.clock.wallMs() / 1000 }, "milliseconds"],
+    [{ fromMs: world.clock.wallMs() / 1000 }, "would begin in the year 1970"],
     [{ forMs: Number.NaN }, "between a second and a year"],
   ] as const)
     await expect(world.gateway.silence({ ...request, match: {}, ...(wrong as object) })).rejects.toThrow(
