@@ -1,6 +1,7 @@
 /** How generated forms read what people type, and where they show the gateway's errors. */
 import { expect, test, vi } from "vitest";
 import { problemsIn, readForm, valueFrom } from "../../host/ui/forms/values.ts";
+import { expressionOf } from "../../host/ui/pages/setup/rules/clauses.ts";
 import { fieldText, numberIn } from "../../host/ui/typed-number.ts";
 
 test.each(["1,5,0", "1.2,3", "5 °C", "0x10", "1e999", "10 00"])("%s is refused as a number", (text) => {
@@ -22,6 +23,11 @@ test.each([
   for (const value of [22.5, -0.25, 1234.5, 1_234_567])
     expect([numberIn(format.format(value)), numberIn(fieldText(value))]).toEqual([value, value]);
   expect(Object.keys(typed).map(numberIn)).toEqual(Object.values(typed));
+});
+
+test("a comparison takes a decimal comma", () => {
+  const list = [{ device: "", name: "air", op: ">", limit: "22,5" }];
+  expect(expressionOf({ joiner: "and", list })).toBe("air > 22.5");
 });
 
 test("a form keeps zeros, false, spaces in passwords and untouched values", () => {

@@ -182,7 +182,7 @@ test("a tile's form suggests what fits its kind, and takes a tag only in a fleet
   }
   await fill({ Device: "tag:vat" });
   await click("Save");
-  has("No device has this id.");
+  has("No device has this id or name.");
   await inFleet(true);
   await click("Save");
   expect(save.mock.calls).toEqual([[{ kind: "control", device: "tag:vat" }]]);

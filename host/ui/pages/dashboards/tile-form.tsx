@@ -21,7 +21,7 @@ export function TileForm({ initial, save, close }: TileFormProps) {
       !store.model.devices.has(String(tile.device)) &&
       !(store.fleet && String(tile.device).startsWith("tag:"))
     )
-      throw new Error("No device has this id. Choose one of the suggestions.");
+      throw new Error("No device has this id or name. Choose one of the suggestions.");
     await save(tile as Tile);
   };
   const main = ({ kind }: Values) => [

@@ -1,5 +1,6 @@
 /** Converts between an expression and a list of comparisons, which a form can show with things to pick. */
 import { type Node, parse } from "../../../../gateway/control/expressions/parser.ts";
+import { numberIn } from "../../../typed-number.ts";
 
 export const COMPARISONS: Readonly<Record<string, string>> = {
   "<": "is below",
@@ -51,18 +52,25 @@ export function expressionOf({ joiner, list }: Clauses): string {
     .map(({ op, limit, ...value }) => {
       const reference = referenceOf(value);
       if (op === "==" && /^(true|false)$/.test(limit)) return `${limit === "true" ? "" : "!"}${reference}`;
-      return `${reference} ${op} ${isLimit(limit) ? limit.trim() : "?"}`;
+      return `${reference} ${op} ${isLimit(limit) ? withPlainNumber(limit) : "?"}`;
     })
     .join(` ${joiner} `);
 }
 
 /** A comment or an `or` in a limit would change what the other clauses mean. */
-export function isLimit(text: string): boolean {
+export function isLimit(typed: string): boolean {
+  const text = withPlainNumber(typed);
   try {
     return !/\/\//.test(text.replace(/"[^"]*"/g, "")) && LIMIT_OPS.includes(parse(text).root.op);
   } catch {
     return false;
   }
+}
+
+/** An expression has 22.5 where people type 22,5. */
+function withPlainNumber(typed: string): string {
+  const number = numberIn(typed);
+  return typeof number === "number" && /\d[,\s]\d/.test(typed) ? String(number) : typed.trim();
 }
 
 export function referenceOf({ device, name }: Pick<Clause, "device" | "name">): string {
