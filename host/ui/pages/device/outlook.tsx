@@ -3,6 +3,7 @@
 import { nameOfPart, type Outlook } from "../../../model/service/insight.ts";
 import { ONCE, useAnswer } from "../../answer.ts";
 import { Pending } from "../../components/loading.tsx";
+import { deviceIdOf } from "../../device-names.ts";
 import { bytesText, dateTimeText, valueText } from "../../format.ts";
 import { setParams, useRoute, withQuery } from "../../route.ts";
 
@@ -17,7 +18,7 @@ export function Outlooks() {
   const path =
     device &&
     metric &&
-    withQuery(`api/devices/${encodeURIComponent(device)}/forecast`, { metric, above, below });
+    withQuery(`api/devices/${encodeURIComponent(deviceIdOf(device))}/forecast`, { metric, above, below });
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
