@@ -128,9 +128,7 @@ export function SmallGraph({ names, range }: Pick<GraphProps, "names"> & { reado
     <>
       <Failure text={data.failure} />
       {data.failure === "" && columns.every(([times]) => times.length === 0) && (
-        <small class="no-lines">
-          {data.isLoading ? "Waiting for the readings …" : "No reading in this range."}
-        </small>
+        <small class="no-lines">{emptyText(data.isLoading)}</small>
       )}
       <Canvas lines={lines} picture={{ span, lines: columns, marks, limits, fitted }} onZoom={onZoom} />
     </>
@@ -336,4 +334,9 @@ function csvOf(lines: readonly Line[]): unknown[][] {
     ),
   );
   return ["time,device,metric,value,unit,resolution,min,max,count".split(","), ...rows];
+}
+
+function emptyText(isLoading: boolean): string {
+  if (!isLoading) return "No reading in this range.";
+  return store.connection === "lost" ? "No connection, so no readings." : "Waiting for the readings …";
 }

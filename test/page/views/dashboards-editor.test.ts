@@ -7,7 +7,19 @@ import { Dashboards } from "../../../host/ui/pages/dashboards/dashboards.tsx";
 import { Directory } from "../../../host/ui/pages/dashboards/directory.ts";
 import { offersFor } from "../../../host/ui/pages/dashboards/offers.ts";
 import { TileForm } from "../../../host/ui/pages/dashboards/tile-form.tsx";
-import { all, click, fill, focused, go, has, lacks, offered, shows } from "../../support/page/screen.ts";
+import {
+  all,
+  click,
+  fill,
+  find,
+  fire,
+  focused,
+  go,
+  has,
+  lacks,
+  offered,
+  shows,
+} from "../../support/page/screen.ts";
 import {
   device,
   given,
@@ -19,7 +31,7 @@ import {
   show,
   times,
 } from "../../support/page/view.ts";
-import { location, serve, writes } from "../../support/page/window.ts";
+import { browser, deeds, location, pass, SECOND, serve, writes } from "../../support/page/window.ts";
 
 const PATH = "api/dashboards";
 const states = [{ name: "door", isReadOnly: true }, { name: "fan" }];
@@ -145,6 +157,22 @@ describe("the view", () => {
       ],
       [],
     ]);
+  });
+
+  test("asks before Done drops a filled card, and adds no second card after somebody else's change", async () => {
+    await view({ sections: [{ title: "A", cards: [{ device: "tank", items: [] }] }] });
+    await click("Edit");
+    await click("Edit Tank");
+    await fill({ Device: "lamp" });
+    await fire(find("form"), "input");
+    browser.agrees = false;
+    await click("Done");
+    expect(deeds()).toContain("A form has changes that are not saved. Discard them?");
+    kept = [{ ...kept[0], version: 2, sections: [{ title: "A", cards: [{ device: "probe", items: [] }] }] }];
+    await pass(60 * SECOND);
+    await click("Save");
+    has("Nothing is saved, because somebody else has changed or removed this");
+    expect(writes()).toEqual([]);
   });
 
   test("adds and edits tiles, and stops at twelve sections and 24 cards", async () => {

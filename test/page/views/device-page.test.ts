@@ -88,6 +88,15 @@ describe("the page", () => {
     lacks("Flush");
   });
 
+  test("follows a total, of which no event tells", async () => {
+    const totals = (value: number) => ({ totals: [{ name: "starts", value, unit: "" }] });
+    await page(totals(40));
+    has("starts 40 stored on the board");
+    serve({ "api/devices/a": device("a", totals(47)) });
+    await pass(10 * SECOND);
+    has("starts 47 stored on the board");
+  });
+
   test("has a board's facts and pins", async () => {
     const counts = { readings: 1200, dropped: 1, possibleGaps: 1 };
     const pins = [

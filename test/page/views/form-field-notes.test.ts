@@ -97,6 +97,16 @@ describe("a form", () => {
     expect(Save.mock.calls).toEqual([[{ name: "a", count: 1 }], [{ name: "a", count: 9 }]]);
   });
 
+  test("leaves out what another choice has put away, but not what was typed under More options", async () => {
+    const Save = vi.fn(async () => {});
+    const main = ({ name }: { name?: string }) => (name === "counter" ? ["name", "count"] : ["name"]);
+    await show(Form, { schema, main, actions: { Save } });
+    await fill({ Name: "counter", Count: "many", Note: "kept" });
+    await fill({ Name: "lamp" });
+    await click("Save");
+    expect(Save.mock.calls).toEqual([[{ name: "lamp", note: "kept" }]]);
+  });
+
   test("runs one action at a time, and shows a refusal until the next input", async () => {
     const { promise, reject } = Promise.withResolvers();
     const Save = vi.fn(() => promise);
@@ -157,6 +167,14 @@ describe("a form", () => {
     });
     await show(DeviceField, { value: "a" });
     expect(offered("Device")).toEqual(["c", ...times(29, (at) => `a${at}`)]);
+  });
+
+  test("takes a device's name for its id", async () => {
+    await given({ devices: [device("c", { label: "Cool Tank" })] });
+    const onChange = vi.fn();
+    await show(DeviceField, { value: "", onChange });
+    await fill({ Device: "Cool Tank" });
+    expect(onChange.mock.calls).toEqual([["c"]]);
   });
 
   test("keeps the newer of two answers, and the last one while the route fails", async () => {

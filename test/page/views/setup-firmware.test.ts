@@ -406,6 +406,19 @@ describe("the firmware", () => {
     has("(disabled)[Roll out] Your role");
   });
 
+  test("tells two signings of one version apart", async () => {
+    const releases = ["1", "2", "2"].map((version, at) => ({
+      id: `r${at}`,
+      name: "app",
+      version,
+      devices: 0,
+      boards: [],
+    }));
+    serve({ "api/firmware": { releases, rollouts: [] } });
+    await show(Firmware);
+    expect(offered("Release")).toEqual(["app 1", "app 2 (r1)", "app 2 (r2)"]);
+  });
+
   test("has new boards accepted or refused", async () => {
     const board = (id: string, standing: string) => ({
       device: id,
