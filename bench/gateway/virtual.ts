@@ -8,6 +8,7 @@ import { systemClock } from "../../host/io/clock.ts";
 import { buildImage, startBoards, WEATHER } from "../support/board-processes.ts";
 import { Child, ROOT, SOURCE_CLI } from "../support/child.ts";
 import { type GatewayProcess, startGateway } from "../support/gateway-process.ts";
+import { LAST_RELEASE, lastReleaseCli } from "../support/last-release.ts";
 import { type SuiteOptions, sameChecksum, scaled } from "../support/measure.ts";
 import { type BenchRow, benchRow, type Peer } from "../support/rows.ts";
 import { LoadBook, type Use } from "./load-book.ts";
@@ -25,8 +26,10 @@ const WORKERS = 16;
 const QUIET_S = 10;
 const ON_TIME_GOAL = 0.99;
 const RSS_MB_MAX = 110;
+const RSS_MB_GOAL = 100;
 const CPU_PERCENT_MAX = 3;
 const FURTHER = "gateway, further boards";
+const RELEASED = "the last release, ten boards";
 const DIST_CLI = join(ROOT, "dist/cli.js");
 
 /** The footprint is that of dist/cli.js, which `npm run build` makes, where no other program is named. */
@@ -135,7 +138,7 @@ export async function virtualSuite({
   }
 }
 
-/** Three gateways at once: with ten boards, the same forwarding as `npm start` has it, and with more. */
+/** These gateways run at once: one with ten boards, one that also forwards, one with more, and the last release. */
 export async function footprintRows(options: SuiteOptions & { readonly cli: string }): Promise<BenchRow[]> {
   const { scale, folder, say, cli } = options;
   const windowS = scaled(WINDOW_S, scale, 2);
@@ -146,21 +149,23 @@ export async function footprintRows(options: SuiteOptions & { readonly cli: stri
   try {
     const { port } = await downstream.next("ready");
     const runs: { what: string; gateway: GatewayProcess; boards: ReturnType<typeof startBoards> }[] = [];
-    for (const [what, count, forward] of [
-      ["gateway, ten boards", FOOTPRINT_BOARDS, undefined],
-      ["gateway that forwards, ten boards", FOOTPRINT_BOARDS, `mqtt://127.0.0.1:${port}`],
-      [FURTHER, FOOTPRINT_BOARDS + further, undefined],
+    for (const [what, count, how] of [
+      ["gateway, ten boards", FOOTPRINT_BOARDS, { cli }],
+      ["gateway that forwards, ten boards", FOOTPRINT_BOARDS, { cli, forward: `mqtt://127.0.0.1:${port}` }],
+      [FURTHER, FOOTPRINT_BOARDS + further, { cli }],
+      // Only two bundles can be compared.
+      ...(cli === DIST_CLI ? [[RELEASED, FOOTPRINT_BOARDS, { cli: lastReleaseCli(say) }] as const] : []),
     ] as const) {
       const own = join(folder, `footprint-${runs.length}`);
       mkdirSync(own);
-      const gateway = await startGateway({ folder: own, cli, ...(forward === undefined ? {} : { forward }) });
+      const gateway = await startGateway({ folder: own, ...how });
       children.push(gateway.child);
       const boards = startBoards({ port: gateway.port, count, image, cli, args: WEATHER });
       children.push(boards.child);
       await boards.until(({ connected }) => connected === count);
       runs.push({ what, gateway, boards });
     }
-    say(`three gateways from ${cli === DIST_CLI ? "dist/" : "source"}, ${windowS} s`);
+    say(`${runs.length} gateways from ${cli === DIST_CLI ? "dist/" : "source"}, ${windowS} s`);
     await pause(scaled(QUIET_S, scale, 1));
     const books = runs.map(({ gateway }) => new LoadBook(gateway.child));
     await pause(windowS);
@@ -180,6 +185,7 @@ export async function footprintRows(options: SuiteOptions & { readonly cli: stri
       });
       const use = uses[index] as Use;
       if (what === FURTHER) rows.push(...furtherRows(use, { ten: uses[0] as Use, further, checksum }));
+      else if (what === RELEASED) rows.push(...releasedRows(uses[0] as Use, use, checksum));
       else rows.push(...useRows(what, use, { checksum, windowS }));
     }
     return rows;
@@ -206,6 +212,25 @@ function furtherRows(
       peer: { name: "with ten boards", version: "", value: ten[key] },
       checksum,
       note: `each further board: ${((use[key] - ten[key]) / further).toPrecision(2)} ${unit}`,
+    }),
+  );
+}
+
+function releasedRows(ours: Use, released: Use, checksum: string): BenchRow[] {
+  const figures = [
+    ["steady", "rssMedianMb"],
+    ["peak", "rssPeakMb"],
+  ] as const;
+  return figures.map(([name, key]) =>
+    benchRow({
+      claim: `gateway, ten boards: memory, ${name} (goal: ${RSS_MB_GOAL} MB)`,
+      unit: "MB",
+      better: "less",
+      ours: ours[key],
+      peer: { ...LAST_RELEASE, value: released[key] },
+      goal: Number((released[key] / RSS_MB_GOAL).toPrecision(3)),
+      checksum,
+      note: "",
     }),
   );
 }
