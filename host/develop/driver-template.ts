@@ -115,7 +115,7 @@ test("a missing sensor is reported, and gives no reading", async () => {
 `;
 
 export function driverFiles(name: string): Readonly<Record<string, string>> {
-  const { "click.test.yaml": _, ...project } = appFiles(name);
+  const { "app.test.yaml": _, ...project } = appFiles(name);
   return {
     "driver.ts": DRIVER,
     "part.mjs": PART,

@@ -41,7 +41,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Schedules and daily amounts that withstand a gateway's wrong clock",
     limits:
-      "Without a clock chip, a board takes any gateway's time after a power cut. Only a gateway with systemd knows [whether its clock is synchronised](guides/firmware-control.md#when-the-clocks-disagree).",
+      "Without a clock chip, a board takes any gateway's time after a power cut. Only a gateway with systemd knows [whether its clock is synchronised](guides/schedules.md#when-the-clocks-disagree).",
     tests: ["firmware/app-api/clock-steps.test.ts", "firmware/app-api/clock-orders.test.ts"],
   },
   {

@@ -7,6 +7,7 @@ import { buildProgram } from "../../host/cli/main.ts";
 import { loadConfig } from "../../host/config/load.ts";
 import { configSchemaJson } from "../../host/config/schema.ts";
 import { FEATURES } from "../../scripts/reference/features.ts";
+import { RELEASED_COMMITS } from "../released/versions.ts";
 import { blocks, documents, read } from "../support/documents.ts";
 import { repositoryFiles } from "../support/repository-files.ts";
 import { firstPages } from "../support/tutorials/first-pages.ts";
@@ -104,10 +105,20 @@ describe("documents", () => {
     expect(found).toEqual([]);
   });
 
-  test("the README quotes the group's example and the replay's tutorial, which other tests run", () => {
+  test("no guide but that for upgrades names an earlier release", () => {
+    const guides = documents.filter((path) => /^docs\/(guides\/(?!upgrade)|[\w-]+\.md)/.test(path));
+    const earlier = (path: string) =>
+      Object.keys(RELEASED_COMMITS).some((version) =>
+        new RegExp(`(?<![\\w.])${RegExp.escape(version)}(?!\\.?\\d)`).test(prose(path)),
+      );
+    expect(guides.filter((path) => path !== "docs/status.md" && earlier(path))).toEqual([]);
+  });
+
+  test("the README quotes examples and a C program that other tests run", () => {
     const sources = {
       typescript: ["firmware/apps/pump-group/app.ts", "firmware/apps/pump-group/app.test.ts"],
-      text: ["docs/tutorials/replay-a-crash.md"],
+      c: ["test/fixtures/rtos/product.c"],
+      "yaml scenario": ["firmware/apps/tank-sensor/battery-life.test.yaml"],
     };
     for (const [language, paths] of Object.entries(sources)) {
       const source = paths.map(read).join("\n");

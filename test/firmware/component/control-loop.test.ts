@@ -69,6 +69,9 @@ test("the app loops, crashes and is updated, and the gateway names each line", S
   expect(await crash("loop")).toMatchObject({ ...loop, frames: [{ name: "spin()", line: 9 }] });
 
   expect(board.get("periods")).toBeGreaterThan(7000);
+  expect(gateway.device("room")?.metrics).toContainEqual(
+    expect.objectContaining({ name: "temperature", value: 4.5 }),
+  );
   expect(disturbancesOf(board)).toEqual(UNDISTURBED);
 });
 

@@ -42,7 +42,7 @@ function useOwnTools(): void {
 test("a new ESP32 project passes its scenario, and is flashed, watched and released through idf.py", async () => {
   useOwnTools();
   await prints(`init ${folder}/lamp --board esp32-c3`, "tardi flash app.ts --board esp32-c3");
-  await prints(`test ${folder}/lamp/click.test.yaml`, "A click turns the lamp on");
+  await prints(`test ${folder}/lamp/app.test.yaml`, "A click turns the lamp on");
   await fails(`flash ${APP} --board esp32-c3`, /needs ESP-IDF 5.5.*install.sh esp32c3/s);
   const label = `sed -n 's/.*FIRMWARE_LABEL "\\(.*\\)"/\\1/p' components/tardigrade/src/settings.h`;
   put(
