@@ -49,7 +49,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "States with a history, and consumption with corrections",
-      limits: "A board keeps no changes of states while it is offline.",
+      limits: "A board without a backlog keeps no changes of states while it is offline.",
       tests: ["firmware/system/declared-states.test.ts", "host/gateway/services/consumption-truth.test.ts"],
     },
     {
@@ -171,7 +171,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "A new board takes over the settings and totals of the one that it replaces",
-      limits: "A person decides about calibrations. Daily amounts are not restored.",
+      limits: "A person decides about calibrations.",
       tests: [
         "host/gateway/control/replacements.test.ts",
         "host/gateway/control/outputs/board-units.test.ts",
