@@ -60,7 +60,7 @@ const STORIES: Readonly<Record<string, Story>> = {
   "docs/guides/firmware-control.md, heater": { want: probes(5, 30) },
   // It has no sensor, and `afterPowerCut` says that it always runs.
   "docs/guides/firmware-control.md, pump": { want: nothing, safeOn: ["pump"] },
-  "docs/guides/firmware-control.md, feeding": { want: nothing },
+  "docs/guides/schedules.md, feeding": { want: nothing },
   "docs/examples/brewery/air": {
     want: ({ parts }, isWanted) => set(parts.sensor, { ppm: isWanted ? 6000 : 500 }),
     safeOn: ["fan", "horn"],
@@ -106,7 +106,7 @@ const STORIES: Readonly<Record<string, Story>> = {
 export function shownApps(): readonly ShownApp[] {
   const [, firstPath = ""] = read("docs/README.md").split("\n## ");
   const pages = [...firstPath.matchAll(/\]\((.+?\.md)\)/g)].map(([, page = ""]) => posix.join("docs", page));
-  const inPages = ["README.md", ...pages].flatMap((page) =>
+  const inPages = ["README.md", ...pages, "docs/guides/schedules.md"].flatMap((page) =>
     blocks(page, "ts firmware").map((source) => ({
       name: `${page}, ${/new Switch\("(\w+)/.exec(source)?.[1]}`,
       source,
