@@ -16,9 +16,12 @@ const FLAGS = [
   "--semi-space-growth-factor=16",
 ];
 
-/** Other versions of V8 may lack a flag, and would print an error. Whoever tunes V8 themselves keeps that. */
+/** Node.js 26 has this version of V8. Another may lack a flag, and would print an error. */
+const KNOWN_V8 = "14.";
+
+/** Whoever tunes V8 themselves keeps that. */
 let isTuned =
-  !process.versions.v8.startsWith("13.") || process.execArgv.some((flag) => flag.startsWith("--wasm-"));
+  !process.versions.v8.startsWith(KNOWN_V8) || process.execArgv.some((flag) => flag.startsWith("--wasm-"));
 
 export function loadCompiler<Loaded>(load: () => Promise<Loaded>): Promise<Loaded> {
   if (!isTuned) setFlagsFromString(FLAGS.join(" "));
