@@ -3,7 +3,6 @@ import type { Numeric } from "../back-end/opcodes.ts";
 import {
   anything,
   computedFrom,
-  inputsOf,
   isPointer,
   loosened,
   objectOf,
@@ -15,6 +14,8 @@ import {
 } from "./values.ts";
 
 type Result = bigint | boolean | undefined;
+/** Returns undefined for what traps, and for the rare instructions that no table here has. */
+type Evaluator = (a: bigint, b: bigint) => bigint | undefined;
 /** Pairs of operands that are tried; with more, the result may be any. */
 const PAIRS_MAX = 256;
 /** With these, a reference goes into a box of 64 bits and out of it. */
@@ -62,15 +63,15 @@ const FLOAT: Readonly<Record<string, (a: number, b: number) => number | boolean>
 };
 
 export function compute(instruction: Numeric, a: Value, b: Value = a): Value {
-  const inputs = inputsOf([a, b]);
+  const inputs = a.inputs | b.inputs;
   const isInteger = instruction.type.startsWith("i");
   const seconds = instruction.operands === 1 ? [0n] : b.among;
   if (a.among && seconds && a.among.length * seconds.length <= (isInteger ? PAIRS_MAX : 1)) {
-    const results = a.among.flatMap((x) =>
-      seconds.map((y) =>
-        isPointer(x | y) ? evaluatePointers(instruction, x, y) : evaluate(instruction, x, y),
-      ),
-    );
+    const evaluate = evaluatorOf(instruction);
+    const results: (bigint | undefined)[] = [];
+    for (const x of a.among)
+      for (const y of seconds)
+        results.push(isPointer(x) || isPointer(y) ? evaluatePointers(instruction, x, y) : evaluate(x, y));
     if (results.every((bits) => bits !== undefined)) return oneOf(results, inputs);
   }
   const { type, name } = instruction;
@@ -93,31 +94,46 @@ function evaluatePointers(instruction: Numeric, a: bigint, b: bigint): bigint | 
     return a === b && standsForMany(objectOf(a)) ? undefined : BigInt((a === b) === (name === "eq"));
   // Such a mask only proves to the compiler that an address is in range (firmware/typescript-runtime/roots.ts).
   if (name === "and" && !isPointer(b) && b >= 255n && (b & (b + 1n)) === 0n) return a;
-  const bits = evaluate(instruction, BigInt.asUintN(64, a), BigInt.asUintN(64, b));
+  const bits = evaluatorOf(instruction)(BigInt.asUintN(64, a), BigInt.asUintN(64, b));
   const staysPointer =
     isPointer(a) !== isPointer(b) && (/^(add|sub|or)$/.test(name) || CHANGES_WIDTH.test(name));
   return bits && staysPointer ? (((a | b) >> 64n) << 64n) | bits : bits;
 }
 
-/** Undefined for what traps, and for the rare instructions that no table here has. */
-function evaluate({ type, name }: Numeric, a: bigint, b: bigint): bigint | undefined {
+/** An instruction is evaluated many times, so its name is taken apart only once. */
+const evaluators = new WeakMap<Numeric, Evaluator>();
+
+function evaluatorOf(instruction: Numeric): Evaluator {
+  return evaluators.getOrInsertComputed(instruction, newEvaluator);
+}
+
+function newEvaluator({ type, name }: Numeric): Evaluator {
   const bits = type.endsWith("64") ? 64 : 32;
   const fromBits = name.includes("64") ? 64 : name.includes("32") ? 32 : bits;
-  const read = (x: bigint) => (name.endsWith("_s") ? BigInt.asIntN(fromBits, x) : x);
-  if (name.startsWith("reinterpret")) return a;
+  const isSigned = name.endsWith("_s");
+  const read = (x: bigint) => (isSigned ? BigInt.asIntN(fromBits, x) : x);
+  if (name.startsWith("reinterpret")) return (a) => a;
   if (name.startsWith("convert"))
-    return Number.isSafeInteger(Number(read(a))) ? bitsOf(Number(read(a)), bits) : undefined;
-  if (name.endsWith("mote_f32") || name.endsWith("mote_f64")) return bitsOf(floatOf(a, fromBits), bits);
-  if (name.startsWith("trunc_")) {
-    const whole = Math.trunc(floatOf(a, fromBits));
-    return Number.isFinite(whole) ? BigInt.asUintN(bits, BigInt(whole)) : undefined;
-  }
-  if (type.startsWith("f")) {
-    const result = FLOAT[name]?.(floatOf(a, bits), floatOf(b, bits));
-    return typeof result === "boolean" ? BigInt(result) : bitsOf(result ?? Number.NaN, bits);
-  }
-  const result = INTEGER[name.replace(/_[su]$/, "")]?.(read(a), read(b), BigInt(bits));
-  return result === undefined ? undefined : BigInt.asUintN(bits, BigInt(result));
+    return (a) => (Number.isSafeInteger(Number(read(a))) ? bitsOf(Number(read(a)), bits) : undefined);
+  if (name.endsWith("mote_f32") || name.endsWith("mote_f64"))
+    return (a) => bitsOf(floatOf(a, fromBits), bits);
+  if (name.startsWith("trunc_"))
+    return (a) => {
+      const whole = Math.trunc(floatOf(a, fromBits));
+      return Number.isFinite(whole) ? BigInt.asUintN(bits, BigInt(whole)) : undefined;
+    };
+  if (type.startsWith("f"))
+    return (a, b) => {
+      const result = FLOAT[name]?.(floatOf(a, bits), floatOf(b, bits));
+      return typeof result === "boolean" ? BigInt(result) : bitsOf(result ?? Number.NaN, bits);
+    };
+  const operation = INTEGER[name.replace(/_[su]$/, "")];
+  const width = BigInt(bits);
+  return (a, b) => {
+    const result = operation?.(read(a), read(b), width);
+    if (typeof result === "boolean") return result ? 1n : 0n;
+    return result === undefined ? undefined : BigInt.asUintN(bits, result);
+  };
 }
 
 const scratch = new DataView(new ArrayBuffer(8));

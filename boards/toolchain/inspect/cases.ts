@@ -3,16 +3,14 @@
  * each object, and a test removes the cases that go the other way. Without this, `instanceof` and calls of
  * closures would hand each object to the code of all the others.
  */
-import { dependingOn, isPointer, join, oneOf, type Value, withoutCases } from "./values.ts";
+import { dependingOn, isPointer, join, oneOf, type Value, withCases, withoutCases } from "./values.ts";
 
 export function split(value: Value): Value {
   const { among, cases } = value;
   if (among === undefined || among.length < 2 || !among.some(isPointer)) return value;
   if (cases && [...cases.values.values()].every((one) => one.among?.length === 1)) return value;
-  return {
-    ...value,
-    cases: { source: Symbol(), values: new Map(among.map((bits) => [bits, oneOf([bits], 0n)])) },
-  };
+  const values = new Map(among.map((bits) => [bits, oneOf([bits], 0n)]));
+  return withCases(value, { source: Symbol(), values });
 }
 
 /** Applies `compute` to each case of the first operand that has cases. Undefined means that it traps. */
@@ -20,6 +18,7 @@ export function byCase(
   operands: readonly Value[],
   compute: (operands: readonly Value[], isOneOfMany: boolean) => Value | undefined,
 ): Value | undefined {
+  if (!operands.some((one) => one.cases)) return compute(operands, false);
   const cases = operands.find((one) => one.cases && one.cases.values.size > 1)?.cases;
   if (cases === undefined) return compute(operands.map(withoutCases), false);
   const results = new Map<bigint, Value>();
@@ -65,9 +64,9 @@ export function joinCases(known: Value, other: Value): Value {
   if (known.cases === undefined || known.cases.source !== other.cases?.source) return value;
   const values = new Map(known.cases.values);
   for (const [key, one] of other.cases.values) values.set(key, join(values.get(key) ?? one, one));
-  return { ...value, cases: { source: known.cases.source, values } };
+  return withCases(value, { source: known.cases.source, values });
 }
 
 function fromCases(source: symbol, values: ReadonlyMap<bigint, Value>): Value | undefined {
-  return values.size === 0 ? undefined : { ...[...values.values()].reduce(join), cases: { source, values } };
+  return values.size === 0 ? undefined : withCases([...values.values()].reduce(join), { source, values });
 }

@@ -106,7 +106,8 @@ export async function inspect(given: Inspectable, limits?: Limits): Promise<Insp
 
 function memoryOf({ footprint }: Reached, arenaBytes: number): Entry["memory"] {
   const ranges = (all: Uint8Array): Range[] => {
-    const marks = Uint8Array.from([...all.subarray(0, arenaBytes), 0]);
+    const marks = new Uint8Array(arenaBytes + 1);
+    marks.set(all.subarray(0, arenaBytes));
     const found: Range[] = [];
     for (let from = marks.indexOf(1); from >= 0; from = marks.indexOf(1, marks.indexOf(0, from)))
       found.push([from, marks.indexOf(0, from)]);

@@ -63,6 +63,7 @@ export class Interpreter {
   readonly #imports: Imports;
   readonly #model: RuntimeCalls | undefined;
   readonly #running: { readonly function: WasmFunction; readonly key: string }[] = [];
+  readonly #constants = new Map<readonly number[], Value>();
   #results = new Map<string, Value | undefined>();
   #trace: Trace = { calls: new Map(), turns: new Map() };
   #isSetup = true;
@@ -253,8 +254,11 @@ export class Interpreter {
       case "loop":
       case "if": {
         const end = this.#structured(frame, node, state);
-        Object.assign(state, end);
-        return end !== undefined;
+        if (end === undefined) return false;
+        state.locals = end.locals;
+        state.stack = end.stack;
+        state.control = end.control;
+        return true;
       }
       case "unreachable":
         return false;
@@ -304,7 +308,7 @@ export class Interpreter {
           ),
         );
       case "const":
-        stack.push(exactly(bitsOfWords(node.words)));
+        stack.push(this.#constants.getOrInsertComputed(node.words, constantOf));
         break;
       case "numeric":
         return apply(stack, node.operands, ([first = ZERO, second]) => compute(node, first, second));
@@ -424,6 +428,10 @@ export class Interpreter {
     if (returns && resultWords === 0) stack.pop();
     return returns;
   }
+}
+
+function constantOf(words: readonly number[]): Value {
+  return exactly(bitsOfWords(words));
 }
 
 const CLASS_ID_BACK = 8;

@@ -49,7 +49,10 @@ export const copy = ({ locals, stack, control }: State): State => ({
 });
 
 export function waysOf({ among }: Value): boolean[] {
-  return [true, false].filter((way) => among?.some((bits) => (bits !== 0n) === way) ?? true);
+  if (among === undefined) return [true, false];
+  // The values are ascending, so only the first can be 0.
+  if (among[0] !== 0n) return among.length > 0 ? [true] : [];
+  return among.length > 1 ? [true, false] : [false];
 }
 
 /** The ways that a test may go. What runs after it depends on what the test does. */
@@ -68,10 +71,10 @@ export function jump(frame: Frame, depth: number, state: State): false {
 }
 
 export function arrive(label: Label, { locals, stack, control }: State): void {
-  const result = label.hasResult ? [dependingOn(stack.at(-1) as Value, control)] : [];
-  const state = { locals: locals.slice(), stack: [...stack.slice(0, label.height), ...result], control };
-  if (label.arrived === undefined) label.arrived = state;
-  else absorb(label.arrived, state, joinCases);
+  const kept = stack.slice(0, label.height);
+  if (label.hasResult) kept.push(dependingOn(stack.at(-1) as Value, control));
+  if (label.arrived === undefined) label.arrived = { locals: locals.slice(), stack: kept, control };
+  else absorb(label.arrived, { locals, stack: kept, control }, joinCases);
 }
 
 /** Whether `into` has changed. */

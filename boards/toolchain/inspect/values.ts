@@ -47,32 +47,35 @@ const FIRST_ADDRESS = 8;
 export const MEMORY_BYTES: number = appMemoryBytes("large");
 
 export const isAddress = (bits: bigint): boolean => bits >= FIRST_ADDRESS && bits < MEMORY_BYTES;
-export const exactly = (bits: bigint | number): Value => ({ among: [BigInt(bits)], bases: 0n, inputs: 0n });
-export const anything = (inputs = 0n): Value => ({ among: undefined, bases: 0n, inputs });
+export const exactly = (bits: bigint | number): Value => newValue([BigInt(bits)], 0n, 0n);
+export const anything = (inputs = 0n): Value => newValue(undefined, 0n, inputs);
 export const only = ({ among }: Value): bigint | undefined => (among?.length === 1 ? among[0] : undefined);
 export const keyOf = ({ among, bases, objects = 0n, inputs }: Value): string =>
   `${among ?? `~${bases.toString(32)}~${objects.toString(32)}`}/${inputs}`;
 
 export function oneOf(all: readonly bigint[], inputs: bigint): Value {
-  const value = { among: all.length === 1 ? all : sorted(all), bases: 0n, inputs };
-  return value.among.length > AMONG_MAX ? loosened(value) : value;
+  const among = all.length === 1 ? all : sorted(all);
+  const value = newValue(among, 0n, inputs);
+  return among.length > AMONG_MAX ? loosened(value) : value;
 }
 
 export function dependingOn(value: Value, inputs: bigint): Value {
-  return (value.inputs | inputs) === value.inputs ? value : { ...value, inputs: value.inputs | inputs };
+  if (inputs === 0n || inputs === value.inputs) return value;
+  const all = value.inputs | inputs;
+  return all === value.inputs ? value : newValue(value.among, value.bases, all, value.objects, value.cases);
 }
 
 /** Any number, which as an address lies in an object that one of `values` points into. */
 export function computedFrom(...values: readonly Value[]): Value {
   const bases = values.reduce((all, value) => all | basesOf(value), 0n);
   const objects = values.reduce((all, value) => all | objectsOf(value), 0n);
-  return { among: undefined, bases, inputs: inputsOf(values), objects };
+  return newValue(undefined, bases, inputsOf(values), objects);
 }
 
 /** Works like `computedFrom`, for a value that is not just an array with an index. */
 export function loosened(value: Value): Value {
   const wide = computedFrom(value);
-  return wide.objects ? { ...wide, objects: wide.objects | LOOSE } : wide;
+  return wide.objects ? newValue(undefined, wide.bases, wide.inputs, wide.objects | LOOSE) : wide;
 }
 
 export function objectsOf({ among, objects = 0n }: Value): bigint {
@@ -92,8 +95,12 @@ export function partOf(value: Value, at: number, width: number): Value {
   );
 }
 
+export function withCases({ among, bases, inputs, objects }: Value, cases: Cases | undefined): Value {
+  return newValue(among, bases, inputs, objects, cases);
+}
+
 export function withoutCases(value: Value): Value {
-  return value.cases ? { ...value, cases: undefined } : value;
+  return value.cases ? withCases(value, undefined) : value;
 }
 
 export function inputsOf(values: readonly Value[]): bigint {
@@ -105,7 +112,7 @@ export function join(known: Value, other: Value): Value {
   if (known === other) return known;
   if (covers(known, other)) return dependingOn(known, other.inputs);
   if (known.among === undefined || other.among === undefined) return computedFrom(known, other);
-  return oneOf([...known.among, ...other.among], known.inputs | other.inputs);
+  return oneOf(union(known.among, other.among), known.inputs | other.inputs);
 }
 
 /** A join that comes to rest soon when it is repeated. */
@@ -132,6 +139,28 @@ export function bitsIn(set: bigint): number[] {
   for (let at = digits.indexOf("1"); at >= 0; at = digits.indexOf("1", at + 1))
     bits.push(digits.length - 1 - at);
   return bits.reverse();
+}
+
+/** Gives all values the same properties, because V8 reads those of a single shape much faster. */
+function newValue(
+  among: Value["among"],
+  bases: bigint,
+  inputs: bigint,
+  objects?: bigint,
+  cases?: Cases,
+): Value {
+  return { among, bases, inputs, objects, cases };
+}
+
+/** Both lists are ascending, and so is the result. */
+function union(some: readonly bigint[], others: readonly bigint[]): readonly bigint[] {
+  const all: bigint[] = [];
+  let at = 0;
+  for (const bits of others) {
+    for (; at < some.length && (some[at] as bigint) < bits; at += 1) all.push(some[at] as bigint);
+    if (some[at] !== bits) all.push(bits);
+  }
+  return all.concat(some.slice(at));
 }
 
 function covers(known: Value, other: Value): boolean {
