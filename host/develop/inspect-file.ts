@@ -5,7 +5,13 @@ import { basename, dirname, join } from "node:path";
 import { boardNamed } from "../../boards/definitions/definition.ts";
 import { decode } from "../../boards/toolchain/back-end/decode.ts";
 import { appFileOf, buildApp, buildSystem } from "../../boards/toolchain/build.ts";
-import { type Inspectable, type Inspection, inspect } from "../../boards/toolchain/inspect/inspect.ts";
+import { carriedOverview } from "../../boards/toolchain/inspect/carried-overview.ts";
+import {
+  type Inspectable,
+  type Inspection,
+  inspect,
+  type Overview,
+} from "../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../boards/toolchain/inspect/picture.ts";
 import { checkIsApp } from "../../boards/toolchain/inspect/reach.ts";
 import { readManifest } from "../../boards/toolchain/manifest.ts";
@@ -15,13 +21,28 @@ import { revisionPath } from "../../boards/toolchain/revisions.ts";
 import { watchedForm } from "../../boards/toolchain/watched/form.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 
-/** With `mayHaveNone`, an app without revisions stands for each, as an earlier version in a comparison does. */
+interface ReadOptions {
+  /** An app without revisions stands for each, as an earlier version in a comparison does. */
+  readonly mayHaveNone?: boolean;
+}
+
 export async function inspectFile(
   path: string,
   revision?: string,
-  { mayHaveNone = false } = {},
+  options?: ReadOptions,
 ): Promise<Inspection> {
-  return inspect(await appIn(path, (hasRevisions) => (hasRevisions || !mayHaveNone ? revision : undefined)));
+  return inspect((await buildIn(path, revision, options)).app);
+}
+
+/** Takes the analysis that a release carries, unless that one has run out of steps. */
+export async function overviewOfFile(
+  path: string,
+  revision?: string,
+  options?: ReadOptions,
+): Promise<Overview> {
+  const build = await buildIn(path, revision, options);
+  const carried = carriedOverview(build);
+  return carried?.isOutline === false ? carried : inspect(build.app);
 }
 
 export function checkDiagramFolder(svg: string): void {
@@ -32,17 +53,20 @@ export function checkDiagramFolder(svg: string): void {
     );
 }
 
-export function writeDiagram(svg: string, inspection: Inspection): void {
+export function writeDiagram(svg: string, inspection: Overview): void {
   writeFileSync(svg, pictureOf(inspection));
 }
 
-async function appIn(
+async function buildIn(
   path: string,
-  choose: (hasRevisions: boolean) => string | undefined,
-): Promise<Inspectable> {
+  revision: string | undefined,
+  { mayHaveNone = false }: ReadOptions = {},
+): Promise<{ readonly app: Inspectable; readonly analysis?: Uint8Array | undefined }> {
+  const choose = (hasRevisions: boolean): string | undefined =>
+    hasRevisions || !mayHaveNone ? revision : undefined;
   if (path.endsWith(".ts") || statSync(path, { throwIfNoEntry: false })?.isFile() !== true) {
-    const revision = choose(readManifest(appFileOf(path)).revisions !== undefined);
-    return buildApp({ path: revisionPath(path, revision), board: "pico" });
+    const chosen = choose(readManifest(appFileOf(path)).revisions !== undefined);
+    return { app: await buildApp({ path: revisionPath(path, chosen), board: "pico" }) };
   }
   const wasm = new Uint8Array(readFileSync(path));
   if (!WebAssembly.validate(wasm))
@@ -52,7 +76,7 @@ async function appIn(
     );
   if (isRelease(wasm)) {
     const release = readRelease(wasm);
-    return buildFor(release, choose(revisionsIn(release).length > 0)).app;
+    return buildFor(release, choose(revisionsIn(release).length > 0));
   }
   checkIsApp(decode(wasm));
   const { name = basename(path), version = "", functions: names = [] } = imageBeside(path);
@@ -63,7 +87,7 @@ async function appIn(
     dataEnd: 0,
     shown: path,
   });
-  return { wasm, arenaBytes, names, manifest: { name, version } };
+  return { app: { wasm, arenaBytes, names, manifest: { name, version } } };
 }
 
 /** `tardi build --out` leaves the names in a file of their own. */

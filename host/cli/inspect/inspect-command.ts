@@ -1,7 +1,7 @@
 /** `tardi inspect`: what a firmware may touch, or what a newer one changes. */
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkDiagramFolder, inspectFile, writeDiagram } from "../../develop/inspect-file.ts";
+import { checkDiagramFolder, inspectFile, overviewOfFile, writeDiagram } from "../../develop/inspect-file.ts";
 import { note, print, printJson } from "../../terminal/output.ts";
 import { changesText, inspectionText } from "./inspection-text.ts";
 
@@ -22,16 +22,20 @@ export async function inspectCommand(
       `--svg needs the name of an SVG file to write, such as app.svg, not ${svg}.`,
     );
   if (svg !== undefined) checkDiagramFolder(svg);
-  const before = await inspectFile(app, revision, { mayHaveNone: newer !== undefined });
-  const after = newer === undefined ? undefined : await inspectFile(newer, revision);
-  if (svg !== undefined) writeDiagram(svg, after ?? before);
-  if (after === undefined) {
-    if (json) printJson(before);
-    else print(inspectionText(before, { calls }));
+  if (newer === undefined) {
+    const inspection = await inspectFile(app, revision);
+    if (svg !== undefined) writeDiagram(svg, inspection);
+    if (json) printJson(inspection);
+    else print(inspectionText(inspection, { calls }));
   } else {
+    // Only JSON and the call graph need more than the overview that a release carries.
+    const before = await (json ? inspectFile : overviewOfFile)(app, revision, { mayHaveNone: true });
+    const whole = json || calls ? await inspectFile(newer, revision) : undefined;
+    const after = whole ?? (await overviewOfFile(newer, revision));
+    if (svg !== undefined) writeDiagram(svg, after);
     const changes = changesBetween(before, after);
     if (json) printJson({ before, after, changes });
-    else print(changesText({ before, after, changes }, { calls }));
+    else print(changesText({ before, after, changes }, whole?.entries));
   }
   if (svg !== undefined && !json) note(`Wrote the diagram to ${svg}.`);
 }

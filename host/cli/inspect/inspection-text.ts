@@ -1,6 +1,6 @@
 /** An inspection in words. */
 import type { Bound } from "../../../boards/toolchain/inspect/cost.ts";
-import type { Entry, Inspection } from "../../../boards/toolchain/inspect/inspect.ts";
+import type { Entry, Inspection, Overview } from "../../../boards/toolchain/inspect/inspect.ts";
 
 interface Wanted {
   readonly calls: boolean;
@@ -31,9 +31,10 @@ export function inspectionText(inspection: Inspection, { calls }: Wanted): strin
   ]);
 }
 
+/** The call graphs of `entries` follow the changes. */
 export function changesText(
-  { before, after, changes }: { before: Inspection; after: Inspection; changes: readonly string[] },
-  { calls }: Wanted,
+  { before, after, changes }: { before: Overview; after: Overview; changes: readonly string[] },
+  entries: readonly Entry[] = [],
 ): string {
   return text([
     changes.length === 0
@@ -41,11 +42,11 @@ export function changesText(
       : `${titleOf(after)}, compared with ${titleOf(before)},`,
     ...changes.map((change) => `  ${change}`),
     ...new Set([...before.doubts, ...after.doubts]),
-    ...(calls ? after.entries.flatMap((entry) => ["", entry.name, ...callLines(entry)]) : []),
+    ...entries.flatMap((entry) => ["", entry.name, ...callLines(entry)]),
   ]);
 }
 
-const titleOf = ({ name, version }: Inspection) => `${name} ${version}`.trim();
+const titleOf = ({ name, version }: Overview) => `${name} ${version}`.trim();
 const row = (head: string, words: string) => `  ${head.padEnd(8)}${words}`;
 /** Names are the app's own, and may hold anything. */
 const text = (lines: readonly string[]) =>

@@ -1,6 +1,7 @@
 /** What the threads of release-tools.ts run. */
 
 import { framesOfOverflow, ownFrames } from "../../../boards/toolchain/debug/own-frames.ts";
+import { carriedOverview } from "../../../boards/toolchain/inspect/carried-overview.ts";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
 import type { Overview } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
@@ -62,10 +63,12 @@ async function releaseChanges(before: Release, after: Release, only: string | un
   return all;
 }
 
-/** Only the releases of 0.7.0 and before, and those of tests, lack an analysis and load the analyser. */
-async function overviewOf({ app, analysis }: ReleaseBuild): Promise<Overview> {
-  if (analysis !== undefined) return JSON.parse(Buffer.from(analysis).toString());
-  return (await import("../../../boards/toolchain/inspect/release-analysis.ts")).analyse(app);
+/** Only a release that carries no analysis loads the analyser. */
+async function overviewOf(build: ReleaseBuild): Promise<Overview> {
+  return (
+    carriedOverview(build) ??
+    (await import("../../../boards/toolchain/inspect/release-analysis.ts")).analyse(build.app)
+  );
 }
 
 export async function inspect(file: Uint8Array, revision?: string): Promise<ReleaseInspection> {

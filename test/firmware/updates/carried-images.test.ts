@@ -1,6 +1,6 @@
 // @module-tag own-process
 /** A gateway installs, explains and compares releases without the back end that this version has. */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test, vi } from "vitest";
@@ -15,8 +15,10 @@ import type { SignedParts } from "../../../boards/toolchain/release/build.ts";
 import { readRelease, writeBuilds } from "../../../boards/toolchain/release/file.ts";
 import { resignRelease } from "../../../boards/toolchain/release/resign.ts";
 import { signedPlaces } from "../../../boards/toolchain/release/signed-image.ts";
+import { inspectCommand } from "../../../host/cli/inspect/inspect-command.ts";
 import { changes, crashFrames, inspect, prepare } from "../../../host/server/tasks/release-tasks.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
+import { folderWith } from "../../support/folder-with.ts";
 import { APP, BROKEN_APP, flipped, KEY, releaseOf } from "../../support/updates/releases.ts";
 
 // Every back end, and the analysis, begins by decoding the app.
@@ -122,6 +124,31 @@ test("an image is refused unless it has the signed digest, whether it is carried
 
 test("a release of 0.7.0 has no analysis, and is still compared with a new one", async () => {
   expect(await changes({ before: stored("release-0.2.0"), after })).toContain("now sends metric share");
+});
+
+test("the command compares what two releases carry, and looks closer only at an outline or an earlier release", async () => {
+  const { app, parts } = readRelease(before);
+  const analysis = Buffer.from(JSON.stringify(await analyse(app, { steps: 50, inexactSteps: 50 })));
+  const folder = folderWith({});
+  const compare = async (older: Uint8Array): Promise<{ text: string; isAnalysed: boolean }> => {
+    const files = { app: join(folder, "old.wasm"), newer: join(folder, "new.wasm") };
+    writeFileSync(files.app, older);
+    writeFileSync(files.newer, after);
+    using write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+    vi.mocked(decode).mockClear();
+    await inspectCommand(files, {});
+    return {
+      text: write.mock.calls.map(([text]) => text).join(""),
+      isAnalysed: vi.mocked(decode).mock.calls.length > 0,
+    };
+  };
+  const { text, isAnalysed } = await compare(before);
+  expect([text, isAnalysed]).toEqual([expect.stringContaining("now sends metric share"), false]);
+  for (const carried of [analysis, undefined])
+    expect(await compare(writeBuilds([{ app, parts, analysis: carried }], KEY))).toEqual({
+      text,
+      isAnalysed: true,
+    });
 });
 
 test("an analysis that runs out of steps says so, and invents no change", async () => {

@@ -252,10 +252,10 @@ test("an inspection sums up memory, and names three causes of a missing limit", 
   expect(flat(inspectionText({ ...app, flows: unknown }, { calls: false }))).toContain(
     "which outputs unknown, because no input could be ruled out: y Hm.",
   );
-  expect(flat(changesText({ before: app, after: app, changes: ["sets GP3"] }, { calls: false }))).toBe(
+  expect(flat(changesText({ before: app, after: app, changes: ["sets GP3"] }))).toBe(
     "app 1, compared with app 1, sets GP3 Hm.",
   );
-  expect(changesText({ before: app, after: app, changes: [] }, { calls: true })).toMatch(
+  expect(changesText({ before: app, after: app, changes: [] }, app.entries)).toMatch(
     /uses the same pins.*g -> h/s,
   );
 });
