@@ -8,11 +8,17 @@ import { type BuildOptions, type BuiltApp, buildApp } from "../../../boards/tool
 import { ANY_BOARD } from "../../../boards/toolchain/component/app-component.ts";
 import { withAnalysis } from "../../../boards/toolchain/inspect/release-analysis.ts";
 import { readManifest } from "../../../boards/toolchain/manifest.ts";
+import { boardImage } from "../../../boards/toolchain/release/board-image.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import type { ProgramImage } from "../../../boards/toolchain/release/program-image.ts";
-import { isOwnProgram } from "../../../boards/toolchain/release/targets.ts";
+import {
+  isOwnProgram,
+  isProcessor,
+  UPDATABLE_BOARDS,
+  updatableBoard,
+} from "../../../boards/toolchain/release/targets.ts";
 import { revisionPath, revisionPaths } from "../../../boards/toolchain/revisions.ts";
 import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot/slot-fit.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
@@ -138,12 +144,15 @@ export async function buildRelease(
     sequence: options.sequence ?? Math.floor(Date.now() / 1000),
     ...(boards && { boards }),
   };
-  const make = async (form: Form): Promise<Made> => {
+  const build = async (form: Form): Promise<BuiltApp[]> => {
     const apps: BuiltApp[] = [];
     for (const one of paths) {
       const building = progress?.(`Building ${one === path ? title : one}`);
       apps.push(await buildFor(one, boards, form, options).finally(building?.clear));
     }
+    return apps;
+  };
+  const make = async (apps: readonly BuiltApp[]): Promise<Made> => {
     const file = await makeReleaseOnCores(apps, terms);
     const imageBytes: Record<string, number> = {};
     for (const [board, { manifest }] of readRelease(file).builds.flatMap(({ parts }) => [...parts]))
@@ -152,11 +161,12 @@ export async function buildRelease(
   };
   // A firmware has the app linked into it already.
   const { file, imageBytes, warnings } = await (firmware
-    ? make({})
-    : makeFitting(make, boards, options.slotBytes).catch((error: unknown) => {
+    ? build({}).then(make)
+    : makeFitting({ build, make }, boards, options.slotBytes).catch((error: unknown) => {
         const isTooLarge = isTardigradeError(error) && error.code === "BUILD_SIZE";
         if (!isTooLarge || boards?.some(isPico) === false || readManifest(path).layout) throw error;
-        return makeFitting((form) => make({ ...form, needsLargeLayout: true }), boards, options.slotBytes);
+        const buildLarge: Steps["build"] = (form) => build({ ...form, needsLargeLayout: true });
+        return makeFitting({ build: buildLarge, make }, boards, options.slotBytes);
       }));
   const {
     app: _app,
@@ -179,9 +189,16 @@ export async function buildRelease(
 
 type Form = Pick<BuildOptions, "isSmallest" | "needsLargeLayout">;
 
+interface Steps {
+  /** Returns a build for each hardware revision. */
+  readonly build: (form: Form) => Promise<readonly BuiltApp[]>;
+  /** Makes the image for each board, and signs it. */
+  readonly make: (apps: readonly BuiltApp[]) => Promise<Made>;
+}
+
 /** Takes the smallest form if that is what makes the app fit a native board, or a host's slots. */
 async function makeFitting(
-  make: (form: Form) => Promise<Made>,
+  { build, make }: Steps,
   named: readonly string[] | undefined,
   slotBytes?: number,
 ): Promise<Made> {
@@ -191,12 +208,21 @@ async function makeFitting(
     board === "cortex-m0" ? named !== undefined : isOwnProgram(board) || wifiBoard(board) !== undefined;
   const overflowing = ({ imageBytes }: Made): string[] =>
     Object.entries(imageBytes).flatMap(([board, bytes]) => (counts(board) && bytes > bytesMax ? board : []));
-  const usual = await make({}).catch((error: unknown) => {
-    if (!isTardigradeError(error) || !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code)) throw error;
-    return undefined;
-  });
+  const because = (smallest: Made, boards: string): Made => {
+    const reason = `The usual form of the app exceeds a slot of ${bytesMax} bytes on ${boards}. If your slots are larger, give their size with --slot-bytes. If you have no such boards, name yours with --board.`;
+    return { ...smallest, warnings: [reason, ...smallest.warnings] };
+  };
+  const apps = await build({}).catch(unlessTooLarge);
+  // One image that is too large makes the others of this form needless. The last of all processors has the longest code.
+  const counted = (named ?? UPDATABLE_BOARDS).filter(counts);
+  const tried = counted.findLast(isProcessor);
+  const isTooLarge = apps && tried && (await exceedsSlot(apps, tried, bytesMax).catch(unlessTooLarge));
+  const early = isTooLarge ? await make(await build({ isSmallest: true })) : undefined;
+  if (early !== undefined && overflowing(early).length === 0)
+    return because(early, `${tried}${counted.length > 1 ? ", and perhaps on other boards" : ""}`);
+  const usual = apps && (await make(apps).catch(unlessTooLarge));
   if (usual !== undefined && overflowing(usual).length === 0) return usual;
-  const smallest = await make({ isSmallest: true });
+  const smallest = early ?? (await make(await build({ isSmallest: true })));
   const [board] = overflowing(smallest);
   if (board !== undefined && slotBytes !== undefined)
     throw new TardigradeError(
@@ -204,10 +230,19 @@ async function makeFitting(
       `Even in its smallest form, the app takes ${smallest.imageBytes[board]} bytes on ${board}, and a slot has ${slotBytes}. Make the app smaller, or name only your boards with --board.`,
     );
   if (usual === undefined) return smallest;
-  const helped = overflowing(usual).filter((one) => !overflowing(smallest).includes(one));
-  if (helped.length === 0) return usual;
-  const reason = `The usual form of the app exceeds a slot of ${bytesMax} bytes on ${helped.join(", ")}. If your slots are larger, give their size with --slot-bytes. If you have no such boards, name yours with --board.`;
-  return { ...smallest, warnings: [reason, ...smallest.warnings] };
+  const left = overflowing(smallest);
+  const helped = overflowing(usual).filter((one) => !left.includes(one));
+  return helped.length === 0 ? usual : because(smallest, helped.join(", "));
+}
+
+/** Makes an image only of an app whose WebAssembly exceeds the slot, because any other image will probably be made again. */
+async function exceedsSlot(apps: readonly BuiltApp[], processor: string, bytesMax: number): Promise<boolean> {
+  const app = apps.find(({ wasm }) => wasm.length > bytesMax);
+  return app !== undefined && (await boardImage(updatableBoard(processor), app)).appBytes > bytesMax;
+}
+
+function unlessTooLarge(error: unknown): undefined {
+  if (!isTardigradeError(error) || !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code)) throw error;
 }
 
 /** Checks the app against each Wi-Fi board, and against a Pico unless no board has a Pico's pins. */

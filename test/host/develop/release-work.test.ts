@@ -15,6 +15,7 @@ import { makeReleaseOnCores } from "../../../host/develop/release/image-threads.
 import { buildRelease } from "../../../host/develop/release/release-file.ts";
 import { folderWith } from "../../support/folder-with.ts";
 
+vi.mock("../../../boards/toolchain/build.ts", { spy: true });
 vi.mock("../../../boards/toolchain/back-end/thumb/compile.ts", { spy: true });
 vi.mock("../../../boards/toolchain/back-end/relocatable/compile.ts", { spy: true });
 
@@ -49,4 +50,31 @@ test("a release makes a Pico's image once, and another thread gives the same byt
   vi.mocked(compileRelocatable).mockClear();
   expect(await makeReleaseOnCores([app], options, () => 1)).toEqual(alone);
   expect(compileRelocatable).toHaveBeenCalledTimes(3);
+});
+
+test("once one image of the usual form exceeds the slot, no other image of that form is made", async () => {
+  const folder = folderWith({ ...FILES, "long.ts": FILES["app.ts"].replace("tick", "tick ".repeat(2000)) });
+  const path = join(folder, "app.ts");
+  // The two apps stand for the two forms, because an app in TypeScript takes much longer to build.
+  const usual = await buildApp({ path: join(folder, "long.ts"), board: "virtual" });
+  const smallest = await buildApp({ path, board: "virtual" });
+  const releaseFor = (slotBytes: number): ReturnType<typeof buildRelease> => {
+    vi.mocked(buildApp).mockImplementation(async ({ isSmallest }) => (isSmallest ? smallest : usual));
+    vi.mocked(compileRelocatable).mockClear();
+    const board = ["cortex-m3", "rv32imc"];
+    return buildRelease(path, { key: join(folder, "release.key"), board, slotBytes, settle: 1, trial: 2 });
+  };
+  onTestFinished(() => void vi.mocked(buildApp).mockReset());
+  const forms = (): string[] =>
+    vi
+      .mocked(compileRelocatable)
+      .mock.calls.map(([, { wasm }]) => (wasm === usual.wasm ? "usual" : "smallest"));
+
+  expect((await releaseFor(8192)).warnings).toEqual([
+    expect.stringContaining("8192 bytes on rv32imc, and perhaps"),
+  ]);
+  expect(forms()).toEqual(["usual", "smallest", "smallest"]);
+  expect((await releaseFor(32_768)).warnings).toEqual([]);
+  expect(forms()).toEqual(["usual", "usual"]);
+  await expect(releaseFor(64)).rejects.toThrow("Even in its smallest form");
 });
