@@ -73,7 +73,7 @@ export function dropUnreached(code: Code): void {
 export function dropUnused(code: Code): void {
   const all = code.instructions();
   const setters = new Map<Operand, Instruction[]>();
-  for (const one of all) for (const def of one.defs) setters.set(def, [...(setters.get(def) ?? []), one]);
+  for (const one of all) for (const def of one.defs) setters.getOrInsert(def, []).push(one);
   const needed = new Set(all.filter(hasEffect));
   for (const { uses } of needed)
     for (const use of uses) for (const setter of setters.get(use) ?? []) needed.add(setter);

@@ -106,8 +106,8 @@ export function interference(code: Code, target: Target, onStack: ReadonlySet<Op
 
 export function separate(one: Vertex | undefined, other: Vertex | undefined): void {
   if (one === undefined || other === undefined || one === other || one.isOnStack !== other.isOnStack) return;
-  one.neighbours.add(other);
-  other.neighbours.add(one);
+  const { size } = one.neighbours;
+  if (one.neighbours.add(other).size > size) other.neighbours.add(one);
 }
 
 function pair(one: Vertex | undefined, other: Vertex | undefined, weight: number): void {

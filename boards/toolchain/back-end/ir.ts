@@ -143,7 +143,10 @@ export class Code {
     return { id: this.#registers++, max, definition: undefined };
   }
   instructions(): Instruction[] {
-    return this.blocks.flatMap((block) => block.instructions);
+    // Every pass calls this, and flatMap() takes several times as long.
+    const all: Instruction[] = [];
+    for (const block of this.blocks) for (const one of block.instructions) all.push(one);
+    return all;
   }
 }
 

@@ -21,37 +21,52 @@ const SHORT_CONSTANT_MAX = 31;
 export function reuseValues(code: Code): void {
   for (const [block, facts] of factsAtStart(code))
     block.instructions = block.instructions.flatMap((one) => {
-      const shorter = facts.has(keyOf(one)) ? [] : (asCopy(one, facts) ?? one);
+      const shorter = isKnown(one, facts) ? [] : (asCopy(one, facts) ?? one);
       step(one, facts);
       return shorter;
     });
 }
 
+function isKnown(one: Instruction, facts: Facts): boolean {
+  return facts.size > 0 && (one.op === "check" || !hasEffect(one)) && facts.has(keyOf(one));
+}
+
 /** Returns equal keys for instructions that do the same, apart from calls and from where a branch leads. */
 export function keyOf(one: Instruction): string {
-  return `${one.defs.map(nameOf)} = ${operationOf(one)}`;
+  let key = "";
+  for (const def of one.defs) key += nameOf(def);
+  return key + operationOf(one);
 }
 
 function operationOf(one: Instruction): string {
-  const parts: unknown[] = [one.op, ...one.uses.map(nameOf)];
-  if ("bytes" in one) parts.push(one.bytes, one.isSigned === true, one.mayBeMisaligned === true);
-  if ("name" in one) parts.push(one.name);
-  if ("condition" in one) parts.push(one.condition);
-  if ("kind" in one) parts.push(one.kind);
-  return parts.join();
+  let text = `=${one.op}`;
+  for (const use of one.uses) text += nameOf(use);
+  if ("bytes" in one) text += `,${one.bytes}${one.isSigned ? "s" : ""}${one.mayBeMisaligned ? "m" : ""}`;
+  if ("name" in one) text += `,${one.name}`;
+  if ("condition" in one) text += `,${one.condition}`;
+  if ("kind" in one) text += `,${one.kind}`;
+  return text;
 }
 
 function nameOf(operand: Operand): string {
-  return isRegister(operand) ? `r${operand.id}` : `${operand}`;
+  return isRegister(operand) ? `r${operand.id}` : `#${operand}`;
 }
 
 function asCopy(one: Instruction, facts: Facts): Instruction | undefined {
   const [from] = one.uses as [Operand];
   if (hasEffect(one) || one.defs.length !== 1) return undefined;
   if (one.op === "move" && (isRegister(from) || from <= SHORT_CONSTANT_MAX)) return undefined;
-  const operation = operationOf(one);
-  const same = [...facts.values()].find((fact) => fact.op === one.op && operationOf(fact) === operation);
+  const same = facts
+    .values()
+    .find(
+      (fact) =>
+        fact.op === one.op && isSameOperand(fact.uses[0], from) && operationOf(fact) === operationOf(one),
+    );
   return same && move(one.defs[0] as Register, same.defs[0] as Register);
+}
+
+function isSameOperand(one: Operand | undefined, other: Operand | undefined): boolean {
+  return isRegister(one) && isRegister(other) ? one.id === other.id : one === other;
 }
 
 /** The search ends, because a block is visited again only if it has lost a fact. */
@@ -83,13 +98,14 @@ function learnFromBranch(last: Instruction, way: number, facts: Facts): void {
 }
 
 function step(one: Instruction, facts: Facts): void {
-  if (facts.has(keyOf(one))) return;
+  if (isKnown(one, facts)) return;
   const { op, defs, uses } = one;
   const isWritten = (operand: Operand): boolean => defs.includes(operand as Register);
   const changesMemory = op === "store" || op === "call";
-  for (const [key, fact] of facts)
-    if (fact.defs.some(isWritten) || fact.uses.some(isWritten) || (changesMemory && fact.op === "load"))
-      facts.delete(key);
+  if (defs.length > 0 || changesMemory)
+    for (const [key, fact] of facts)
+      if (fact.defs.some(isWritten) || fact.uses.some(isWritten) || (changesMemory && fact.op === "load"))
+        facts.delete(key);
   if (uses.some(isWritten)) return;
   if (op === "check" ? defs.length === 0 : !hasEffect(one) && defs.length === 1) learn(one, facts);
   if (op === "move" && isRegister(uses[0])) learn(move(uses[0], defs[0] as Register), facts);

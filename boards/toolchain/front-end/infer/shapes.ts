@@ -112,7 +112,9 @@ export class Shapes {
   }
 
   in(bits: bigint): readonly Shape[] {
-    const found = this.#found.get(bits) ?? this.all.filter(({ bit }) => (bit & bits) !== 0n);
+    const known = this.#found.get(bits);
+    if (known !== undefined) return known;
+    const found = this.all.filter(({ bit }) => (bit & bits) !== 0n);
     // Negative bits stand for shapes that are added later, too.
     if (bits >= 0n) this.#found.set(bits, found);
     return found;

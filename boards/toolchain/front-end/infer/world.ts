@@ -142,8 +142,11 @@ export class World {
       known = new Map();
       this.#memos.set(subject, known);
     }
-    if (!known.has(key)) known.set(key, make());
-    return known.get(key) as Made;
+    const found = known.get(key);
+    if (found !== undefined || known.has(key)) return found as Made;
+    const made = make();
+    known.set(key, made);
+    return made;
   }
 
   /** Returns a slot for a fact about something, which functions can set and depend on. */
