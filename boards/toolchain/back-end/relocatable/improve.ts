@@ -1,4 +1,4 @@
-/** Improvements that pay on processors with more registers and instructions than a Cortex-M0+ has. */
+/** Improvements for processors with many registers and instructions. Tuned code for a Cortex-M0+ gets some too. */
 import {
   type Block,
   type Code,

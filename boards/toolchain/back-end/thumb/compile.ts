@@ -11,7 +11,7 @@ import type { Label, Site } from "../ir.ts";
 import { Layout } from "../layout.ts";
 import type { Program } from "../lower.ts";
 import type { Arena } from "../memory.ts";
-import { sinkIntoArms } from "../relocatable/improve.ts";
+import { hoistInvariants, sinkIntoArms } from "../relocatable/improve.ts";
 import type { Pinned } from "../select.ts";
 import { compiledExports, isShort } from "../short/request.ts";
 import type { Target } from "../target.ts";
@@ -178,7 +178,10 @@ export function routineOf(
   floorOf: (bytes: number) => StackCheck["floor"],
 ): Routine {
   const { code, site } = unit;
-  if (code.isTuned) sinkIntoArms(code);
+  if (code.isTuned) {
+    sinkIntoArms(code);
+    hoistInvariants(code);
+  }
   const { frame, neededBytes } = allocateUnit(unit, target, around.pinned);
   const pushedBytes = frame.bytes - frame.localBytes;
   const check = neededBytes > 0 ? { floor: floorOf(neededBytes - pushedBytes), site } : undefined;

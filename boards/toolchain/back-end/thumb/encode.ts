@@ -51,6 +51,9 @@ export interface StackCheck {
   readonly site: Site;
 }
 
+/** No argument is passed in these. */
+const SAVED_BY_CALLEE = [4, 5, 6, 7];
+
 export function encode(code: Code, frame: Frame, around: Surroundings, check?: StackCheck): readonly Item[] {
   const encoder = new Encoder(frame, around);
   encoder.prologue(check);
@@ -97,11 +100,14 @@ class Encoder {
     const { bytes, saved, localBytes } = this.#frame;
     if (bytes > 0) this.items.push(thumb.pushWithLr(saved));
     if (check !== undefined) {
-      this.#move(thumb.IP, 0);
-      if (typeof check.floor === "number") this.#constant(0, check.floor);
+      // A register that was just saved is free. Otherwise r0 lends itself, and its argument waits in ip.
+      const free =
+        typeof check.floor === "number" ? SAVED_BY_CALLEE.find((one) => saved & (1 << one)) : undefined;
+      if (free === undefined) this.#move(thumb.IP, 0);
+      if (typeof check.floor === "number") this.#constant(free ?? 0, check.floor);
       else this.items.push(...check.floor);
-      this.items.push(thumb.anyRegisters("cmp", thumb.SP, 0));
-      this.#move(0, thumb.IP);
+      this.items.push(thumb.anyRegisters("cmp", thumb.SP, free ?? 0));
+      if (free === undefined) this.#move(0, thumb.IP);
       this.#trapIf("lo", { kind: "stack", site: check.site }, bytes - localBytes);
     }
     this.#moveStack("sub");

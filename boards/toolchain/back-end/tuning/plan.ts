@@ -15,6 +15,8 @@ const CALLS_MAX = 64;
 /** Sizes count the nodes that become instructions. Each takes about three bytes. */
 const INLINED_SIZE_MAX = 70;
 const GROWTH_MAX = 1500;
+/** Even the library may grow by this much for a call that it makes often. */
+const LIBRARY_GROWTH_MAX = 10;
 const CALL_SIZE = 3;
 /** The quick routines for these gain the most for their size, so even the library gets them. */
 const SLOWEST = ["div", "convert_i32_s"];
@@ -78,7 +80,7 @@ export function planOf(module: Module, savesFlash: boolean): Plan | undefined {
       called.mayGrow ||= isBusy && called.size <= INLINED_SIZE_MAX;
       const growth = called.size - CALL_SIZE - (callee?.signature.parameters.slice(1).length ?? 0);
       if (growth <= 0) inlined.add(node);
-      else if (isBusy && called.size <= INLINED_SIZE_MAX)
+      else if (isBusy ? called.size <= INLINED_SIZE_MAX : isOften && growth <= LIBRARY_GROWTH_MAX)
         candidates.push({ node, growth, worth: total / growth });
     }
   // An integer that overflows in a busy place is converted there again and again.
