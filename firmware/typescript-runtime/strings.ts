@@ -143,9 +143,12 @@ export function findString(text: u32, from: u32, piece: u32): i32 {
   if (size == 0) return from;
   const first = load<u16>(piece);
   const last = i32(text + sizeOf(text) - size);
-  for (let at = text + (from << 1); i32(at) <= last; at += 2)
+  for (let at = text + (from << 1); i32(at) <= last; at += 2) {
+    // This loop calls nothing, so its values stay in registers.
+    if (!IS_SMALLEST) while (load<u16>(at) != first && i32(at) < last) at += 2;
     if (load<u16>(at) == first && (size == 2 || isStringAt(text, (at - text) >> 1, piece)))
       return (at - text) >> 1;
+  }
   return -1;
 }
 

@@ -91,17 +91,25 @@ export class DataViewObject {
     return this.byteOffset + at;
   }
   private read(place: number, bytes: number, isLittleEndian: boolean | undefined): number {
+    const all = this.buffer.$bytes;
+    const step = isLittleEndian ? -1 : 1;
+    let at: i32 = (isLittleEndian ? place + bytes - 1 : place) | 0;
     let value = 0;
-    for (let index = 0; index < bytes; index++)
-      value = (value << 8) | byteAt(this.buffer.$bytes, place + (isLittleEndian ? bytes - 1 - index : index));
+    for (let left: i32 = bytes | 0; left > 0; left--) {
+      value = (value << 8) | byteAt(all, at);
+      at = (at + step) | 0;
+    }
     return value;
   }
   private write(place: number, bytes: number, value: number, isLittleEndian: boolean | undefined): void {
-    for (let index = 0; index < bytes; index++)
-      setByteAt(
-        this.buffer.$bytes,
-        place + (isLittleEndian ? index : bytes - 1 - index),
-        value >> (8 * index),
-      );
+    const all = this.buffer.$bytes;
+    const step = isLittleEndian ? 1 : -1;
+    let at: i32 = (isLittleEndian ? place : place + bytes - 1) | 0;
+    let rest: i32 = value | 0;
+    for (let left: i32 = bytes | 0; left > 0; left--) {
+      setByteAt(all, at, rest);
+      rest >>= 8;
+      at = (at + step) | 0;
+    }
   }
 }

@@ -25,29 +25,42 @@ export function sortList<T>(list: T[], compare: Comparer<T>): T[] {
 export function sortByHalves<T>(list: T[], compare: Comparer<T>): T[] {
   const length = list.length;
   const spare = createLike<T>(list, length);
-  for (let end: i32 = 2; end <= length; end++) {
-    for (let middle: i32 = end - 1; middle > 0;) {
-      // This finds the part whose second half begins at `middle`. It is complete only if it ends at `end`.
-      let from: i32 = 0;
-      let to: i32 = length;
-      for (let half: i32 = to >> 1; half !== middle; half = (from + to) >> 1) {
-        if (middle < half) to = half;
-        else from = half;
-      }
-      if (to !== end) break;
+  // The part at hand has `size` elements. Two stacks of bits say for each level above it whether the part is a second
+  // half, and whether the whole had an odd size. A leading 1 marks the top of the first stack.
+  let from: i32 = 0;
+  let size: i32 = length;
+  let secondHalves: i32 = 1;
+  let oddSizes: i32 = 0;
+  for (;;) {
+    for (; size > 1; size >>= 1) {
+      secondHalves <<= 1;
+      oddSizes = (oddSizes << 1) | (size & 1);
+    }
+    for (; (secondHalves & 1) === 1; secondHalves >>= 1) {
+      if (secondHalves === 1) return list;
+      const middle: i32 = from;
+      const end: i32 = (middle + size) | 0;
+      from = (middle - size + (oddSizes & 1)) | 0;
+      size = (end - from) | 0;
+      oddSizes >>= 1;
       for (let at: i32 = from; at < middle; at++) setElement(spare, at, presentElement(list, at));
-      let right: i32 = middle;
-      for (let left: i32 = from, at: i32 = from; left < middle; at++) {
+      let left: i32 = from;
+      let at: i32 = from;
+      for (let right: i32 = middle; left < middle && right < end; at++) {
         const earlier = presentElement(spare, left);
-        if (right < end && +(compare(earlier, presentElement(list, right)) as never) > 0)
-          setElement(list, at, presentElement(list, right++));
-        else {
+        const later = presentElement(list, right);
+        if (+(compare(earlier, later) as never) > 0) {
+          setElement(list, at, later);
+          right++;
+        } else {
           setElement(list, at, earlier);
           left++;
         }
       }
-      middle = from;
+      while (left < middle) setElement(list, at++, presentElement(spare, left++));
     }
+    from = (from + size) | 0;
+    size = (size + (oddSizes & 1)) | 0;
+    secondHalves |= 1;
   }
-  return list;
 }

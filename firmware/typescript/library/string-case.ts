@@ -12,9 +12,14 @@ export function changeCase(text: string, isUpper: boolean): string {
   for (let index = 0; index < text.length; index++)
     if (isUpper && codeUnitAt(text, index) === SHARP_S) length = (length + 1) | 0;
   const changed = newString(length);
-  let at = 0;
+  const firstLetter = isUpper ? 0x61 : 0x41;
+  let at: i32 = 0;
   for (let index = 0; index < text.length; index++) {
     const unit = codeUnitAt(text, index);
+    if (unit < 0x80) {
+      setCodeUnit(changed, at++, unit >= firstLetter && unit < firstLetter + 26 ? unit ^ 32 : unit);
+      continue;
+    }
     const next = index + 1 < text.length ? codeUnitAt(text, index + 1) : 0;
     if (!isKnown(unit, next, isUpper))
       unsupported("toUpperCase and toLowerCase do not support one of these letters");
@@ -51,7 +56,6 @@ function lower(unit: number): number {
 
 function upper(unit: number): number {
   if (isAbove32(unit)) return unit - 32;
-  if (unit < 0x80) return unit;
   if (unit >= 0x450 && unit <= 0x45f) return unit - 0x50;
   if (isPairedLower(unit)) return unit - 1;
   const special = "\u00b5\u00df\u00ff\u0131\u017f\u03c2\u03ac\u03ad\u03ae\u03af\u03cc\u03cd\u03ce".indexOf(
@@ -62,10 +66,9 @@ function upper(unit: number): number {
     : codeUnitAt("\u039cS\u0178IS\u03a3\u0386\u0388\u0389\u038a\u038c\u038e\u038f", special);
 }
 
-/** Whether this is a lower-case letter whose capital has a code that is 32 less. */
+/** Whether this is a lower-case letter beyond ASCII whose capital has a code that is 32 less. */
 function isAbove32(unit: number): boolean {
   return (
-    (unit >= 0x61 && unit <= 0x7a) ||
     (unit >= 0xe0 && unit <= 0xfe && unit !== 0xf7) ||
     (unit >= 0x3b1 && unit <= 0x3cb && unit !== 0x3c2) ||
     (unit >= 0x430 && unit <= 0x44f)

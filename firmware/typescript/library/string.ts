@@ -157,10 +157,12 @@ export class StringObject extends StringPatterns {
     return cycle(this, Math.min(this.length * whole(count), 0x100_0000), 0);
   }
   padStart(this: string, length: number, padding: unknown = " "): string {
-    return cycle(`${padding}`, whole(length) - this.length, this.length) + this;
+    const missing = whole(length) - this.length;
+    return missing > 0 ? cycle(`${padding}`, missing, this.length) + this : this;
   }
   padEnd(this: string, length: number, padding: unknown = " "): string {
-    return this + cycle(`${padding}`, whole(length) - this.length, this.length);
+    const missing = whole(length) - this.length;
+    return missing > 0 ? this + cycle(`${padding}`, missing, this.length) : this;
   }
   toUpperCase(this: string): string {
     return changeCase(this, true);
