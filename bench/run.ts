@@ -182,7 +182,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   builds: {
     about:
-      "CPU time of a wrong pin, a test with and without --watch, releases and Pico images, beside the last release (npm run build first)",
+      "CPU time of a wrong pin, a test with and without --watch, releases, their comparison and Pico images, beside the last release (npm run build first)",
     rounds: 1,
     load: async () => (await import("./firmware/builds.ts")).buildsSuite,
   },

@@ -20,7 +20,7 @@ interface Measurement extends Command {
   readonly goalMs?: number;
   readonly write: (project: string) => void;
   /** This runs first, and is not measured. */
-  readonly before?: Command;
+  readonly before?: (root: string, project: string) => void;
   /** Today's version runs `tardi test --watch` with these arguments instead. */
   readonly watch?: readonly string[];
 }
@@ -29,8 +29,9 @@ const IMAGE: Command = { args: ["build", "app.ts", "--board", "pico"], text: "fl
 const TEST = { args: ["test"], text: "1 passed", write: writeTank };
 const SCENARIO = "starts.test.yaml";
 
+const NEW_KEY: Command = { args: ["key", "new"], text: "release.pub" };
 const RELEASE = {
-  before: { args: ["key", "new"], text: "release.pub" },
+  before: (root: string, project: string): void => void run(root, project, NEW_KEY),
   text: "tank-1.0.0.wasm",
   write: writeTank,
 };
@@ -60,7 +61,23 @@ const MEASUREMENTS: readonly Measurement[] = [
     args: ["release", "app.ts", "--board", "pico"],
   },
   { ...RELEASE, claim: "its release for all targets", args: ["release", "app.ts"] },
+  {
+    claim: "a comparison of two releases of a small app",
+    goalMs: 3000,
+    args: ["inspect", "old.wasm", "new.wasm"],
+    text: "now drives pin 16",
+    write: (project) => cpSync(join(ROOT, "bench/apps/lamp"), project, { recursive: true }),
+    before: releaseTwice,
+  },
   { ...IMAGE, claim: "a Pico image of 2,000 lines", goalMs: 15_000, write: writeLargeApp },
+  {
+    ...RELEASE,
+    claim: "a release of 2,000 lines for all targets",
+    goalMs: 25_000,
+    args: ["release", "app.ts"],
+    text: "large-0.1.0.wasm",
+    write: writeLargeApp,
+  },
 ];
 
 export async function buildsSuite({ folder, rounds, scale, say }: SuiteOptions): Promise<BenchRow[]> {
@@ -71,7 +88,7 @@ export async function buildsSuite({ folder, rounds, scale, say }: SuiteOptions):
   const cpuMs = async (root: string, measurement: Measurement): Promise<number> => {
     rmSync(project, { recursive: true, force: true });
     measurement.write(project);
-    if (measurement.before) run(root, project, measurement.before);
+    measurement.before?.(root, project);
     return measurement.watch && root === ROOT
       ? cpuMsOfSave(project, measurement.watch)
       : run(root, project, measurement);
@@ -141,6 +158,17 @@ function run(root: string, project: string, { args, text }: Command): number {
   if (!(stdout + stderr).includes(text))
     throw new Error(`tardi ${args[0]} of ${root} ended without "${text}": ${stdout}${stderr}`);
   return cpuMsOf(process.pid, "children") - beforeMs;
+}
+
+/** Each version compares the releases that it has made. The second one has its lamp on another pin. */
+function releaseTwice(root: string, project: string): void {
+  const release = (out: string): number =>
+    run(root, project, { args: ["release", "app.ts", "--board", "virtual", "--out", out], text: out });
+  run(root, project, NEW_KEY);
+  release("old.wasm");
+  const path = join(project, "app.ts");
+  writeFileSync(path, readFileSync(path, "utf8").replace("Output(15)", "Output(16)"));
+  release("new.wasm");
 }
 
 function writeTank(project: string): void {
