@@ -1,6 +1,6 @@
 /** An RS-485 transceiver. A test of a group joins those of its boards to one line. Alone, it hears nothing. */
 import { checkOptions } from "../../protocols/options.ts";
-import { characterNs, UartTransmitter, uartReceiver } from "./buses/uart.ts";
+import { characterNs, type UartReceiver, UartTransmitter, uartReceiver } from "./buses/uart.ts";
 import type { Part } from "./circuit.ts";
 import { Lead } from "./wire.ts";
 
@@ -22,6 +22,7 @@ export class Rs485 implements Part {
   /** Gets each character that the board has put on the line, at its end in the board's time. @internal */
   onSent: (byte: number, isWhole: boolean, endNs: number) => void = () => {};
   readonly #transmitter: UartTransmitter;
+  readonly #receiver: UartReceiver;
   /** No whole character has followed the start or a broken one, so DI may rest at the low level. */
   #mayBeLow = true;
 
@@ -40,8 +41,9 @@ export class Rs485 implements Part {
       this.#mayBeLow = !isWhole;
       if (this.leads.de?.level !== 0) this.onSent(byte, isWhole, this.leads.di.time.nowNs);
     };
+    this.#receiver = uartReceiver({ pin: tx, pullUp, format: () => ({ baud }), onByte });
     this.leads = {
-      di: uartReceiver({ pin: tx, pullUp, format: () => ({ baud }), onByte }),
+      di: this.#receiver,
       ro: this.#transmitter.lead,
       ...(enable === undefined ? {} : { de: new Lead(enable) }),
     };
@@ -67,6 +69,21 @@ export class Rs485 implements Part {
   /** Passes a character of the line on to the board. @internal */
   receive(byte: number): void {
     this.#transmitter.send([byte], { baud: this.baud });
+  }
+
+  /** The board's UART, from which the line can take the inner characters of a frame. @internal */
+  get sender(): UartTransmitter | undefined {
+    return this.#receiver.sender;
+  }
+
+  /** Passes on characters that will follow the last one without a pause. @internal */
+  receiveInner(bytes: readonly number[]): void {
+    this.#transmitter.send(bytes, { baud: this.baud }, true);
+  }
+
+  /** Takes back the last of those characters, because the line has not carried them after all. @internal */
+  withdraw(count: number): void {
+    this.#transmitter.withdraw(count);
   }
 
   /**

@@ -5,9 +5,12 @@
  * tell the difference. So where only receivers of the same format listen, the wire stays high, and they get
  * the whole byte at the time when they would have sampled its stop bit. If anything reads or changes the wire
  * before that time, the rest of the character is played bit by bit.
+ *
+ * The inner characters of a frame can pass without any event. Whoever takes them gets them together when the last of
+ * them has passed, or earlier if somebody looks at the wire or reads the UART.
  */
 import { SECOND } from "../timeline.ts";
-import { Lead, type Level } from "../wire.ts";
+import { Lead, type Level, type Wire } from "../wire.ts";
 
 /** Eight data bits. */
 export interface UartFormat {
@@ -23,18 +26,30 @@ export interface UartReceiverOptions {
   readonly format: () => UartFormat | undefined;
   /** `isWhole`: parity and stop bit were right. */
   readonly onByte: (byte: number, isWhole: boolean) => void;
+  /** Gets the inner characters of a frame, some time after they have arrived. Without it, onByte() gets each in time. */
+  readonly onInner?: (bytes: readonly number[]) => void;
 }
 
 interface Character {
   readonly byte: number;
   readonly format: UartFormat;
+  /** A character of the same frame follows, so nobody needs to be woken for this one. */
+  readonly isInner?: boolean;
 }
+
+export interface UartReceiver extends Lead {
+  /** The transmitter that has last sent it a whole character. */
+  readonly sender: UartTransmitter | undefined;
+}
+
+/** This share of a character absorbs the rounding of times. */
+const ROUNDING = 1e-3;
 
 export function characterNs(format: UartFormat): number {
   return (sentBitsOf(format) * SECOND) / format.baud;
 }
 
-export function uartReceiver(options: UartReceiverOptions): Lead {
+export function uartReceiver(options: UartReceiverOptions): UartReceiver {
   return new Receiver(options);
 }
 
@@ -44,18 +59,54 @@ export class UartTransmitter {
   idleAtNs = 0;
   readonly #waiting: Character[] = [];
   #stop: (() => void) | undefined;
+  /** The character that is being sent whole. */
+  #whole: { readonly character: Character; readonly startNs: number } | undefined;
+  /** It is set while characters pass without events. They stay in the queue until then. */
+  #passUntil: ((nowNs: number, isLast: boolean) => void) | undefined;
 
   constructor(pin: number) {
     this.lead = new Lead(pin);
   }
 
-  send(bytes: Iterable<number>, format: UartFormat): void {
+  send(bytes: Iterable<number>, format: UartFormat, isInner = false): void {
     const { nowNs } = this.lead.time;
     const before = this.#waiting.length;
-    for (const byte of bytes) this.#waiting.push({ byte: byte & 0xff, format });
+    for (const byte of bytes) this.#waiting.push({ byte: byte & 0xff, format, isInner });
     const bits = (this.#waiting.length - before) * sentBitsOf(format);
     this.idleAtNs = Math.max(this.idleAtNs, nowNs) + bits * (SECOND / format.baud);
     if (this.#stop === undefined) this.#begin(nowNs);
+  }
+
+  /**
+   * Takes the characters that have yet to arrive, up to but without the last one or the next `delimiter`. The receiver
+   * does not get them. `onEnd` gets the count of those that have passed, which is lower if catchUp() came between.
+   */
+  takeInner(delimiter: number, onEnd: (passed: number) => void): readonly number[] {
+    const whole = this.#whole;
+    if (whole === undefined) return [];
+    const bytes = [whole.character, ...this.#waiting].map(({ byte }) => byte);
+    const inner = bytes.slice(0, bytes.indexOf(delimiter));
+    if (inner.length === 0) return inner;
+    this.#stop?.();
+    this.#whole = undefined;
+    this.#waiting.unshift(whole.character);
+    this.#skip(inner.length, whole.startNs, (passed) => onEnd(passed.length));
+    return inner;
+  }
+
+  /** Hands over the inner characters that have passed. With `isLast`, the rest are sent one by one. */
+  catchUp(isLast: boolean): void {
+    if (this.#passUntil === undefined) return;
+    // Asking for the time runs the events that are due, and one of them may end the skip.
+    const { nowNs } = this.lead.time;
+    this.#passUntil?.(nowNs, isLast);
+  }
+
+  /** Removes the last characters from the queue. */
+  withdraw(count: number): void {
+    for (const { format } of this.#waiting.splice(Math.max(0, this.#waiting.length - count)))
+      this.idleAtNs -= characterNs(format);
+    this.catchUp(true);
   }
 
   abort(): void {
@@ -73,6 +124,42 @@ export class UartTransmitter {
       this.#stop = undefined;
       this.lead.drive(undefined);
     } else if (!this.#sendWhole(character, nowNs)) this.#play(character, 0, nowNs);
+  }
+
+  /** Sends the next character from `startNs` on, or then releases the line. */
+  #goOn(startNs: number): void {
+    const next = this.#waiting[0];
+    if (next !== undefined && this.#sendWhole(next, startNs)) this.#waiting.shift();
+    else this.#stop = this.lead.time.at(startNs, () => this.#begin(startNs));
+  }
+
+  /** Lets the first characters of the queue pass from `startNs` on, with one event for all of them. */
+  #skip(count: number, startNs: number, onPassed: (bytes: readonly number[]) => void): void {
+    const { format } = this.#waiting[0] as Character;
+    const wire = this.lead.wire as Wire;
+    const lengthNs = characterNs(format);
+    const firstNs = startNs + ((sampledBitsOf(format) - 0.5) * SECOND) / format.baud;
+    let done = 0;
+    const passUntil = (nowNs: number, isLast: boolean): void => {
+      const due = Math.min(count, Math.floor((nowNs - firstNs) / lengthNs + 1 + ROUNDING));
+      if (due <= done && !isLast) return;
+      const passed = this.#waiting.splice(0, due - done);
+      done += passed.length;
+      if (isLast) {
+        this.#stop?.();
+        this.#passUntil = undefined;
+        wire.onReveal = undefined;
+        this.#goOn(startNs + done * lengthNs);
+      }
+      onPassed(passed.map(({ byte }) => byte));
+    };
+    const lastNs = firstNs + (count - 1) * lengthNs;
+    this.#stop = wire.time.at(lastNs, () => passUntil(lastNs, true));
+    this.#passUntil = passUntil;
+    wire.onReveal = (nowNs) => {
+      passUntil(nowNs, true);
+      wire.reveal();
+    };
   }
 
   /** Drives the bit that began at `startNs`, and then those after it. */
@@ -93,17 +180,21 @@ export class UartTransmitter {
     const isReady = (lead: Lead): lead is Receiver => lead instanceof Receiver && lead.isReadyFor(format);
     if (wire === undefined || receivers.length === 0 || !receivers.every(isReady)) return false;
     this.lead.drive(1);
+    this.#whole = receivers.length === 1 ? { character, startNs } : undefined;
+    for (const receiver of receivers) receiver.sender = this;
     const bitNs = SECOND / format.baud;
     this.#stop = time.at(later(startNs + bitNs / 2, sampledBitsOf(format) - 1, bitNs), () => {
       wire.onReveal = undefined;
+      this.#whole = undefined;
       const endNs = later(startNs, sentBitsOf(format), bitNs);
-      const next = this.#waiting[0];
-      if (next !== undefined && this.#sendWhole(next, endNs)) this.#waiting.shift();
-      else this.#stop = time.at(endNs, () => this.#begin(endNs));
+      const onInner = receivers.length === 1 ? receivers[0]?.onInner : undefined;
+      if (onInner === undefined || !this.#waiting[0]?.isInner) this.#goOn(endNs);
+      else this.#skip(this.#waiting.findLastIndex(({ isInner }) => isInner) + 1, endNs, onInner);
       for (const receiver of receivers) receiver.onByte(byte, true);
     });
     wire.onReveal = (nowNs) => {
       this.#stop?.();
+      this.#whole = undefined;
       if (nowNs < startNs) {
         this.#waiting.unshift(character);
         this.#stop = time.at(startNs, () => this.#begin(startNs));
@@ -118,14 +209,17 @@ export class UartTransmitter {
 }
 
 /** Samples each bit in its middle, and one stop bit only, as UARTs do. */
-class Receiver extends Lead {
+class Receiver extends Lead implements UartReceiver {
+  sender: UartTransmitter | undefined;
+  readonly onInner: UartReceiverOptions["onInner"];
   readonly onByte: UartReceiverOptions["onByte"];
   readonly #format: UartReceiverOptions["format"];
   #isReceiving = false;
 
-  constructor({ pin, pullUp, format, onByte }: UartReceiverOptions) {
+  constructor({ pin, pullUp, format, onByte, onInner }: UartReceiverOptions) {
     super(pin, { pullUp, onChange: (level) => this.#hearEdge(level) });
     this.onByte = onByte;
+    this.onInner = onInner;
     this.#format = format;
   }
 

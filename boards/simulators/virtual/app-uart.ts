@@ -1,6 +1,12 @@
 /** The app's UART of a virtual board. It has a Pico's pins, so that a wrong one is told here too. */
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";
-import { characterNs, type UartFormat, UartTransmitter, uartReceiver } from "../../parts/buses/uart.ts";
+import {
+  characterNs,
+  type UartFormat,
+  type UartReceiver,
+  UartTransmitter,
+  uartReceiver,
+} from "../../parts/buses/uart.ts";
 import type { Circuit } from "../../parts/circuit.ts";
 
 const FORMATS = [{}, { parity: "even" }, { parity: "odd" }, { stopBits: 2 }] as const;
@@ -13,7 +19,7 @@ export class AppUart {
   readonly #onReceived: (pin: number) => void;
   /** Leads stay on their wires over the app's restarts. */
   readonly #transmitters = new Map<number, UartTransmitter>();
-  readonly #receivers = new Set<number>();
+  readonly #receivers = new Map<number, UartReceiver>();
   #open:
     | { readonly transmitter: UartTransmitter; readonly rx: number; readonly format: UartFormat }
     | undefined;
@@ -49,6 +55,7 @@ export class AppUart {
   }
 
   discard(): void {
+    this.#catchUp();
     this.#received = [];
     this.#isDamaged = false;
   }
@@ -69,6 +76,7 @@ export class AppUart {
 
   read(into: Uint8Array): number {
     if (this.#open === undefined) return CLOSED;
+    this.#catchUp();
     if (this.#isDamaged) {
       this.#isDamaged = false;
       if (into.length > 0) this.#received = [];
@@ -83,11 +91,24 @@ export class AppUart {
     const format = (): UartFormat | undefined => (this.#open?.rx === pin ? this.#open.format : undefined);
     const onByte = (byte: number, isWhole: boolean): void => {
       if (format() === undefined) return;
-      if (isWhole && this.#received.length < this.#bufferBytes) this.#received.push(byte);
-      else this.#isDamaged = true;
+      this.#take(byte, isWhole);
       this.#onReceived(pin);
     };
-    this.#receivers.add(pin);
-    this.#circuit.connect(uartReceiver({ pin, pullUp: false, format, onByte }));
+    const onInner = (bytes: readonly number[]): void => {
+      if (format() !== undefined) for (const byte of bytes) this.#take(byte, true);
+    };
+    const receiver = uartReceiver({ pin, pullUp: false, format, onByte, onInner });
+    this.#receivers.set(pin, receiver);
+    this.#circuit.connect(receiver);
+  }
+
+  #take(byte: number, isWhole: boolean): void {
+    if (isWhole && this.#received.length < this.#bufferBytes) this.#received.push(byte);
+    else this.#isDamaged = true;
+  }
+
+  /** The inner characters of a frame wake nobody, but an app that looks must find those that have arrived. */
+  #catchUp(): void {
+    if (this.#open !== undefined) this.#receivers.get(this.#open.rx)?.sender?.catchUp(false);
   }
 }

@@ -4,6 +4,10 @@
  * real line, and collisions are a little more likely. A board with a slow clock falls further behind during a long frame.
  *
  * Characters that overlap in time garble each other for whoever hears both. Every sender hears its own echo.
+ *
+ * Without noise or a second sender, the line carries a frame whole. It passes the inner characters on when the first one
+ * has ended, and the boards wake only for the first and the last. If anything changes meanwhile, the line takes back
+ * what has not been sent yet, and goes on with single characters.
  */
 import { characterNs } from "../../../../boards/parts/buses/uart.ts";
 import type { Rs485 } from "../../../../boards/parts/rs485.ts";
@@ -46,6 +50,9 @@ interface Tap extends Station {
   sentUntilMs: number;
 }
 
+/** This byte ends a frame of a group (firmware/sdk/group/line.ts). */
+const DELIMITER = 0;
+
 export class SharedLine implements TestLine {
   busyMs = 0;
   collisions = 0;
@@ -54,6 +61,10 @@ export class SharedLine implements TestLine {
   #taps: readonly Tap[] = [];
   #noise = 0;
   #stopStrays = (): void => {};
+  /** The characters that have been sent, but not carried yet. */
+  #uncarried = 0;
+  /** The board whose frame is being carried whole. */
+  #frameSender: Tap | undefined;
 
   constructor(clock: BoardClock, random: SeededRandom) {
     this.#clock = clock;
@@ -65,12 +76,14 @@ export class SharedLine implements TestLine {
     const tap: Tap = { ...station, canSend: true, canReceive: true, isApart: false, sentUntilMs: -1 };
     this.#taps = [...this.#taps, tap];
     station.transceiver.onSent = (byte, isWhole, endNs) => {
+      this.#breakFrame();
       // A virtual board runs ahead while it waits for its UART, and an emulated one lags by up to a step.
       const aheadMs = endNs / MS - station.clock.monotonicMs();
       const endMs = this.#clock.monotonicMs() + aheadMs;
       // A board that drives DE waits for its UART. A later echo would hold up the answer to its frame.
       const isEchoed = station.transceiver.isDriving;
       if (isEchoed && tap.canSend && tap.canReceive) station.transceiver.receive(byte);
+      this.#uncarried += 1;
       this.#clock.alarm(aheadMs, () => this.#carry(tap, isWhole ? byte : undefined, endMs, isEchoed));
     };
     return () => {
@@ -81,6 +94,7 @@ export class SharedLine implements TestLine {
   cut(number: number, direction?: "send" | "receive"): void {
     if (direction !== undefined && direction !== "send" && direction !== "receive")
       throw new TardigradeError("ARGUMENT", `A direction is "send" or "receive", not "${direction}".`);
+    this.#breakFrame();
     for (const tap of this.#tapsOf(number)) {
       if (direction !== "receive") tap.canSend = false;
       if (direction !== "send") tap.canReceive = false;
@@ -89,12 +103,14 @@ export class SharedLine implements TestLine {
 
   split(numbers: readonly number[]): void {
     const apart = numbers.flatMap((number) => this.#tapsOf(number));
+    this.#breakFrame();
     for (const tap of this.#taps) tap.isApart = apart.includes(tap);
   }
 
   setNoise(share: number): void {
     if (!(share >= 0 && share <= 1))
       throw new TardigradeError("ARGUMENT", `Noise is a share of the characters from 0 to 1, not ${share}.`);
+    this.#breakFrame();
     this.#noise = share;
     this.#planStray();
   }
@@ -112,6 +128,7 @@ export class SharedLine implements TestLine {
   }
 
   #carry(sender: Tap, byte: number | undefined, endMs: number, isEchoed: boolean): void {
+    this.#uncarried -= 1;
     const lengthMs = characterMsOf(sender);
     const rivals = this.#taps.filter(
       (tap) =>
@@ -128,6 +145,30 @@ export class SharedLine implements TestLine {
         rivals.some((rival) => reaches(rival, tap)) || (this.#noise > 0 && this.#random.chance(this.#noise));
       this.#deliver(tap, isGarbled ? undefined : byte);
     }
+    if (byte !== undefined && rivals.length === 0 && this.#noise === 0 && !isEchoed) this.#carryFrame(sender);
+  }
+
+  #carryFrame(sender: Tap): void {
+    // An emulated board runs in steps, and takes each character from its wire.
+    if (this.#uncarried > 0 || this.#taps.some(({ target }) => target.catchUp !== undefined)) return;
+    const receivers = this.#taps.filter(
+      (tap) => reaches(sender, tap) && tap.canReceive && tap.target.board.isPowered,
+    );
+    const onEnd = (passed: number): void => {
+      this.#frameSender = undefined;
+      sender.sentUntilMs += passed * characterMsOf(sender);
+      this.busyMs += passed * characterMsOf(sender);
+      if (passed < bytes.length)
+        for (const { transceiver } of receivers) transceiver.withdraw(bytes.length - passed);
+    };
+    const bytes = sender.transceiver.sender?.takeInner(DELIMITER, onEnd) ?? [];
+    if (bytes.length === 0) return;
+    this.#frameSender = sender;
+    for (const { transceiver } of receivers) transceiver.receiveInner(bytes);
+  }
+
+  #breakFrame(): void {
+    this.#frameSender?.transceiver.sender?.catchUp(true);
   }
 
   /** Undefined stands for a garbled character. */
