@@ -22,6 +22,8 @@ export interface Clock {
   quality?(): Promise<"synchronised" | "unsynchronised" | "unknown">;
   /** Calls once after `delayMs`. With `background` the alarm does not keep the process alive. */
   alarm(delayMs: number, call: () => void, options?: { readonly background?: boolean }): Dispose;
+  /** Only a simulation has this. It works like alarm(), but may wait further intervals until `dueMs()` (every.ts). */
+  routineAlarm?(intervalMs: number, call: () => void, dueMs: () => number): Dispose;
   /** A simulation may give heartbeats and leases a slower clock. A real clock has none. */
   readonly heartbeats?: Clock | undefined;
 }

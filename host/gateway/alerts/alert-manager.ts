@@ -83,14 +83,19 @@ export class AlertManager {
     };
   }
 
+  /** No condition stands, no breach waits for its alert, and no alert is open. */
+  get isCalm(): boolean {
+    if (this.conditions.all().size + this.closed.all().size > 0) return false;
+    return !this.records.all("alerts").values().some(isOpen);
+  }
+
   /** The alerts as they are now, stored or not yet. An unchanged one is the same object as before. */
   step(): readonly AlertView[] {
     const { records, clock, settings, silencesAt, leads } = this.#parts;
     const kept = [...records.all("alerts").values()];
     // Nearly all steps find nothing wrong, and must not pay for the hundreds of alerts that have ended.
     const acknowledgements = records.all("acknowledgements");
-    const isCalm = this.conditions.all().size + this.closed.all().size === 0 && !kept.some(isOpen);
-    if (isCalm && withNewNotes({ alerts: records.all("alerts"), acknowledgements }).length === 0) {
+    if (this.isCalm && withNewNotes({ alerts: records.all("alerts"), acknowledgements }).length === 0) {
       this.notifier.wake();
       return this.#viewsOf(kept);
     }

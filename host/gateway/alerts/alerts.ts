@@ -6,6 +6,7 @@
  *                or node         a cause      who is called
  */
 
+import { dueWhile } from "../../io/every.ts";
 import { listQuiet } from "../../model/alerts/quiet.ts";
 import { isOpen, keyOf } from "../../model/alerts/records.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS } from "../../model/alerts/settings.ts";
@@ -82,12 +83,14 @@ export const alerts: Feature<
   { readonly alerts?: AlertsOptions; readonly machine?: () => MachineResources }
 > = async (host) => {
   const { alerts: options = {}, machine = () => ({}) } = host;
+  let last: { readonly own: unknown; readonly inForce: AlertSettings } | undefined;
   // The rules in force are the site's own and those of its fleet server.
-  const settings = (): AlertSettings => ({
-    ...DEFAULT_SETTINGS,
-    ...options.settings?.(),
-    rules: host.queries.rules().rules,
-  });
+  const settings = (): AlertSettings => {
+    const [own, { rules }] = [options.settings?.(), host.queries.rules()];
+    if (last === undefined || last.own !== own || last.inForce.rules !== rules)
+      last = { own, inForce: { ...DEFAULT_SETTINGS, ...own, rules } };
+    return last.inForce;
+  };
   const { monitor, appender, events, projection, logger } = host;
   const { site, proxyProblems, limitedTags = () => [] } = options;
   const file = new FileRecords(host.disk);
@@ -175,6 +178,11 @@ export const alerts: Feature<
       topic.publish();
       customers.publish();
       for (const watch of watches) watch.ownershipGained?.();
+    },
+    dueMs: () => {
+      const { isCalm, notifier } = alerting.site;
+      if (!isCalm || rounds.takesTurns || notifier.isBusy) return dueWhile(true);
+      return Math.min(sources.dueMs, heartbeat.dueMs(settings()), ...watches.map((watch) => watch.dueMs()));
     },
     tick: () => {
       sources.tick();

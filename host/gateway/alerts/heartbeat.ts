@@ -14,12 +14,19 @@ export class Heartbeat {
     this.#notifier = notifier;
   }
 
+  /** Returns the monotonic time of the next call. */
+  dueMs({ heartbeat }: AlertSettings): number {
+    if (heartbeat === undefined) return Number.POSITIVE_INFINITY;
+    // Timers may be a little early, and a call must not wait a whole further turn for that.
+    return this.#sentMs + (heartbeat.everySeconds ?? HEARTBEAT_SECONDS) * 950;
+  }
+
   /** Call it often, but only while alerts are judged. It stays quiet while a receiver fails. */
-  beat({ heartbeat, receivers }: AlertSettings): void {
+  beat(settings: AlertSettings): void {
+    const { heartbeat, receivers } = settings;
     const { clock, logger } = this.#parts;
     if (heartbeat === undefined || receivers.some(({ name }) => this.#notifier.failureOf(name))) return;
-    // Timers may be a little early, and a call must not wait a whole further turn for that.
-    if (clock.monotonicMs() - this.#sentMs < (heartbeat.everySeconds ?? HEARTBEAT_SECONDS) * 950) return;
+    if (clock.monotonicMs() < this.dueMs(settings)) return;
     this.#sentMs = clock.monotonicMs();
     heartbeat.send().then(
       () => {

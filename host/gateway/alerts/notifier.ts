@@ -160,6 +160,13 @@ export class Notifier {
     return channel;
   }
 
+  /** A message is on its way or has failed, or a receiver wants the open alerts repeated. */
+  get isBusy(): boolean {
+    const { records, receivers } = this.#parts;
+    if (receivers().some(({ name, refresh }) => refresh !== undefined || this.failureOf(name))) return true;
+    return this.waitingAmong([...records.all("alerts").values()]).size > 0;
+  }
+
   async #run(name: string, { unstored }: Channel): Promise<void> {
     const { records, receivers, leads } = this.#parts;
     for (;;) {

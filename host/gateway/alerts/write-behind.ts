@@ -2,6 +2,8 @@
 import type { Records, Table, Tables } from "../../model/alerts/records.ts";
 
 const WRITES_AT_ONCE = 32;
+/** Most tables are empty most of the time, and each look reads them many times. */
+const NONE: ReadonlyMap<string, never> = new Map<string, never>();
 
 export class WriteBehind<T extends Table> {
   readonly #records: Records;
@@ -21,7 +23,9 @@ export class WriteBehind<T extends Table> {
   }
 
   all(): ReadonlyMap<string, Tables[T]> {
-    const all = new Map(this.#records.all(this.#table));
+    const stored = this.#records.all(this.#table);
+    if (stored.size + this.#wanted.size === 0) return NONE;
+    const all = new Map(stored);
     for (const [key, value] of this.#wanted)
       if (value === undefined) all.delete(key);
       else all.set(key, value);

@@ -173,11 +173,14 @@ async function start(
     history: queries.own.history,
   };
   await features.open(share === undefined ? more : [sitePresence.feature, ...more], host);
+  // A shared store can change without an event here, so the features that read it never rest.
+  const isAlone = share === undefined && host.transactions === undefined;
+  const dueMs = isAlone ? () => features.dueMs() : undefined;
   disposers.push(
     log.onState((state) => storageAlerts.full("log", state === "full")),
     log.onFatal(parts.ended),
     () => queries.longReads.close(),
-    every(TICK_MS, clock, () => features.tell("tick")),
+    every(TICK_MS, clock, () => features.tell("tick"), dueMs),
   );
   storageAlerts.full("log", log.state === "full");
   await storageAlerts.damage(log, savedEnd);

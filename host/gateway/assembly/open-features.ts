@@ -63,6 +63,16 @@ export class OpenFeatures {
     return isKept;
   }
 
+  /** Returns the earliest time at which a feature needs its tick. */
+  dueMs(): number {
+    let earliestMs = Number.POSITIVE_INFINITY;
+    for (const feature of this.having("tick")) {
+      earliestMs = Math.min(earliestMs, feature.dueMs?.() ?? Number.NEGATIVE_INFINITY);
+      if (earliestMs === Number.NEGATIVE_INFINITY) break;
+    }
+    return earliestMs;
+  }
+
   async close(): Promise<void> {
     for (const feature of this.all.toReversed())
       try {

@@ -80,6 +80,12 @@ export class Absences {
     this.#ownGap = { fromMs, toMs: Math.ceil(clock.wallMs()) };
   }
 
+  /** An absence is open, or a time without a gateway or a broker may begin one. */
+  get isBusy(): boolean {
+    if ((this.#stoppedMs() ?? this.brokerLostMs()) !== undefined) return true;
+    return this.#parts.host.projection.rows.values().some(({ absences }) => isOpen(absences?.at(-1)));
+  }
+
   /** What a full disk refuses is written at a later tick. */
   tick(): void {
     const { host, findings } = this.#parts;

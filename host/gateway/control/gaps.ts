@@ -7,9 +7,11 @@
  * asks each device that control reads or drives, as a Sparkplug host asks for a rebirth. Some cannot be asked,
  * such as a sensor that sleeps. An alert then names the interlocks that depend on them (input-alerts.ts).
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { isOfStoppedApp } from "../../../protocols/state-descriptions.ts";
+import { dueWhile } from "../../io/every.ts";
 import { NamedAlarms } from "../../io/named-alarms.ts";
 import { isOff, withDoubt } from "../../model/arbiter/arbiter.ts";
 import type { InputService } from "../../model/service/outputs.ts";
@@ -204,8 +206,12 @@ export class Gaps {
     return names;
   }
 
+  get isBusy(): boolean {
+    return this.#mayAsk() || this.absences.isBusy;
+  }
+
   tick(): void {
-    this.#askLater(0);
+    if (this.#mayAsk()) this.#askLater(0);
     this.absences.tick();
     this.#raiseAlerts();
     this.#parts.sources.present.doubts.writeAll();
@@ -236,6 +242,14 @@ export class Gaps {
         ? series.name
         : [],
     );
+  }
+
+  /** Returns false if control reads and drives no device, and no bridge is left to ask. */
+  #mayAsk(): boolean {
+    if (this.#parts.sources.devices.size + this.#reconciler.devices.size > 0) return true;
+    return this.#bridgesToAsk()
+      .keys()
+      .some((bridge) => (this.#gaps.get(bridge)?.asks ?? 0) < ASKED_AFTER_MS.length);
   }
 
   #askLater(inMs: number): void {
@@ -372,6 +386,7 @@ export const gaps: Feature<keyof InputService> = async (host) => {
     },
     brokerUp: () => service.brokerReturned(),
     ownershipGained: () => service.askAll(),
+    dueMs: () => dueWhile(service.isBusy),
     tick: () => {
       if (wasFull && !reserve.isInUse) {
         wasFull = false;

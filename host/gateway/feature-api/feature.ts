@@ -206,6 +206,11 @@ export interface OpenFeature extends Subscriptions {
   ownershipGained?(): void;
   /** Every few seconds. */
   tick?(): void;
+  /**
+   * Returns the monotonic time before which tick() has nothing to do, provided that nothing else happens until then. A
+   * simulation skips the ticks for which no feature is due. Without this hook, a feature is due at every tick.
+   */
+  dueMs?(): number;
   /** What it adds to the gateway's answers. */
   readonly answers?: Partial<GatewayService>;
   /** What the handlers of its operations get, if the configuration has started it. */

@@ -47,11 +47,16 @@ export class SkewedClock implements Clock {
 
   alarm(delayMs: number, call: () => void): Dispose {
     // A shorter delay could be rounded away, and time would stand still for code that then waits again.
-    return this.alarmOn(this.#world, delayMs > 0 ? Math.max(delayMs / this.#rate, 0.001) : 0, call);
+    return this.alarmOn(this.#world, delayMs > 0 ? Math.max(this.worldMsOf(delayMs), 0.001) : 0, call);
+  }
+
+  /** Converts a duration of this clock into one of the world. */
+  protected worldMsOf(ownMs: number): number {
+    return ownMs / this.#rate;
   }
 
   /** Sets an alarm that pauses and ends with this process. */
-  protected alarmOn(clock: Clock, delayMs: number, call: () => void): Dispose {
+  protected alarmOn(clock: Pick<Clock, "alarm">, delayMs: number, call: () => void): Dispose {
     let isPending = true;
     const take = (): boolean => {
       if (!isPending) return false;

@@ -23,12 +23,17 @@ const SERIES_BYTES = 256;
  * Returns the number of the newest batch if it is time to merge. Batches are kept for `keptMsMax` at most.
  */
 export function dueBatch(reader: StateReader, nowMs: number, keptMsMax = DAY_MS): number | undefined {
+  return untilMergeMs(reader, nowMs, keptMsMax) > 0 ? undefined : readBatches(reader).at(-1)?.number;
+}
+
+/** Returns how long it is until the batches must be merged, if no further one comes. */
+export function untilMergeMs(reader: StateReader, nowMs: number, keptMsMax: number): number {
   const batches = readBatches(reader);
+  if (batches[0] === undefined) return Number.POSITIVE_INFINITY;
   const pauseMs = Math.max(PAUSE_MS_MIN, ...batches.map(({ series }) => series * PAUSE_MS_PER_SERIES));
   // A clock that was set back must not put the merge off.
-  const ageMs = Math.abs(nowMs - (batches[0]?.savedMs ?? nowMs));
-  const isDue = batches.length >= BATCHES_MAX || ageMs >= Math.min(pauseMs, keptMsMax, DAY_MS);
-  return isDue ? batches.at(-1)?.number : undefined;
+  const ageMs = Math.abs(nowMs - batches[0].savedMs);
+  return batches.length >= BATCHES_MAX ? 0 : Math.min(pauseMs, keptMsMax, DAY_MS) - ageMs;
 }
 
 /**

@@ -10,7 +10,8 @@
 
 import { crc32 } from "../../../../protocols/crc.ts";
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
-import type { Disk } from "../../../io/seams.ts";
+import { dueWhile } from "../../../io/every.ts";
+import type { Disk, Dispose } from "../../../io/seams.ts";
 import { matches } from "../../../model/alerts/match.ts";
 import { isOpen, SITE_GAP } from "../../../model/alerts/records.ts";
 import { LAST_ALIVE } from "../../../model/ports.ts";
@@ -66,6 +67,7 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
   let lookedMs = passedMs(clock);
   let back = lastAliveMs === undefined ? undefined : { fromMs: lastAliveMs, atMs: lookedMs };
   let notedMs = Number.NEGATIVE_INFINITY;
+  let stopNote: Dispose | undefined;
   let noting: Promise<void> | undefined;
   const shownMs = new Map<string, number>();
 
@@ -85,6 +87,9 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
   const note = (): void => {
     if (!host.time.isSet || gaps.get(own)?.toMs !== records.all("gaps").get(own)?.toMs) return;
     notedMs = lookedMs;
+    stopNote?.();
+    // A simulation skips the looks while nothing happens, and the next note alone is not worth one.
+    stopNote = clock.routineAlarm?.(MINUTE_MS, noteAgain, () => dueWhile(true));
     noting ??= records
       .flush()
       .catch(ignoring(OUTAGES, DISK_FAILURES))
@@ -93,6 +98,11 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
       .finally(() => {
         noting = undefined;
       });
+  };
+
+  const noteAgain = (): void => {
+    measure(passedMs(clock));
+    note();
   };
 
   const report = (): void => {
@@ -139,6 +149,7 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
   };
 
   return {
+    dueMs: () => dueWhile(back !== undefined || passedMs(clock) - notedMs >= MINUTE_MS),
     look: () => {
       const nowMs = passedMs(clock);
       measure(nowMs);
@@ -148,6 +159,9 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
       report();
       end(nowMs);
     },
-    close: () => noting,
+    close: () => {
+      stopNote?.();
+      return noting;
+    },
   };
 }

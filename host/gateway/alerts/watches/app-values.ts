@@ -1,5 +1,6 @@
 /** Reports the values that another version of a board's app, or another sensor, has left without their meaning. */
 
+import { dueWhile } from "../../../io/every.ts";
 import { spellingOf } from "../../../model/units.ts";
 import { isAdapterBoot } from "../../data/ingest/adapter-boots.ts";
 import { firmwareOf } from "../../data/state/device-firmware.ts";
@@ -49,6 +50,7 @@ export function appValuesWatch({ host, findings }: WatchParts): Watch {
   };
 
   return {
+    dueMs: () => dueWhile(host.projection.rows.values().some(({ unfit }) => unfit !== undefined)),
     look: (_served, due) => {
       for (const row of due) {
         lookAtSensors(findings, row, host.clock.wallMs());

@@ -2,8 +2,10 @@
  * Raises an alert days before a battery that drains fast is empty. A site can have thousands of batteries, so
  * the forecast is a straight line through the stored history, and not a fitted model.
  */
+
 import type { Timed } from "../../../insight/even-steps.ts";
 import { mean } from "../../../insight/numbers.ts";
+import { dueWhile } from "../../../io/every.ts";
 import { quantity } from "../../../model/wording/amounts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { titleOf, valuesOf } from "../findings.ts";
@@ -53,6 +55,7 @@ export function batteryForecastWatch({ host, findings, settings }: WatchParts): 
   };
 
   return {
+    dueMs: () => Math.min(dueMs, dueWhile(waiting.length > 0)),
     look: (served) => {
       if (waiting.length === 0 && host.clock.monotonicMs() >= dueMs) {
         dueMs = host.clock.monotonicMs() + HOUR_MS;

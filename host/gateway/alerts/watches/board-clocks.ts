@@ -1,4 +1,5 @@
 /** Reports the boards that keep another time than their gateway. They repeat their time each minute meanwhile. */
+import { ON_EVENTS } from "../../../io/every.ts";
 import { duration } from "../../../model/wording/amounts.ts";
 import type { AppData } from "../../control/app-data/app-data.ts";
 import { nameOf } from "../../data/state/summary.ts";
@@ -6,6 +7,7 @@ import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 export function boardClocksWatch({ host, findings }: WatchParts): Watch {
   return {
+    dueMs: ON_EVENTS,
     look: () => {
       const { clocks } = host.serviceOf("appData") as AppData;
       for (const [device, aheadMs] of clocks.takeNews()) {

@@ -1,4 +1,5 @@
 /** Reports a group of boards that has stopped, that one more failure would stop, that disagrees, or that fails again and again. */
+import { dueWhile } from "../../../io/every.ts";
 import type { Finding } from "../../../model/alerts/records.ts";
 import { bestView, hasMajority, riskOf } from "../../../model/board-group-health.ts";
 import { isOutdated, membershipIn, type Viewer } from "../../../model/board-groups.ts";
@@ -89,6 +90,8 @@ export function boardGroupsWatch({ host, findings }: WatchParts): Watch {
   return {
     applied: takeEvents,
     copied: takeEvents,
+    dueMs: () =>
+      dueWhile(host.projection.rows.values().some(({ reported }) => membershipIn(reported.entries))),
     look: () => {
       const members: Member[] = [];
       for (const row of host.projection.rows.values()) {

@@ -1,4 +1,5 @@
 /** Reports that a large step of this gateway's clock has moved stored readings. */
+import { ON_EVENTS } from "../../../io/every.ts";
 import type { ClockMove } from "../../../model/wall-clock.ts";
 import { duration } from "../../../model/wording/amounts.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
@@ -25,6 +26,7 @@ export function clockWatch({ host: { clock, time }, findings }: WatchParts): Wat
     findings.ofNode(ID, { code: "CLOCK_SET", summary });
   };
   return {
+    dueMs: ON_EVENTS,
     applied: look,
     look: () => {
       look();

@@ -1,4 +1,5 @@
 /** Runs the rule engine on the rules with `when` or `unless`, for the devices that this node serves. */
+import { dueWhile } from "../../../io/every.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import type { Rule } from "../../../model/alerts/settings.ts";
 import { reportError } from "../../../model/ports.ts";
@@ -97,6 +98,10 @@ export class CombinedRulesWatch implements Watch {
           formula,
         })),
     );
+  }
+
+  dueMs(): number {
+    return dueWhile(this.#followed.size > 0);
   }
 
   close(): void {

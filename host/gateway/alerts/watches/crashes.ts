@@ -2,6 +2,7 @@
 
 import { errorCodeOf } from "../../../../protocols/error.ts";
 import { ERRORS, RESET_REASONS } from "../../../../protocols/table.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import { addressOf, restartText } from "../../../model/wording/crashes.ts";
 import type { DeviceError } from "../../data/state/device-error.ts";
 import { firmwareOf } from "../../data/state/device-firmware.ts";
@@ -147,6 +148,7 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
       }
       if (applied.some(({ type }) => type === "hello" || type === "edited")) countStopped();
     },
+    dueMs: ON_EVENTS,
     look: (served, due) => {
       pasts.keepOnly(served);
       for (const row of due) {

@@ -27,6 +27,7 @@ export function diskForecastWatch({ host, findings, machine }: WatchParts): Watc
     });
   };
   return {
+    dueMs: () => dueMs,
     look: () => {
       const nowMs = host.clock.monotonicMs();
       if (nowMs < dueMs) return;

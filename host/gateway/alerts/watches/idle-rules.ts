@@ -7,6 +7,7 @@
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
+import { dueWhile } from "../../../io/every.ts";
 import { hasSelector, matches } from "../../../model/alerts/match.ts";
 import type { Rule } from "../../../model/alerts/settings.ts";
 import type { Subject } from "../../../model/sample.ts";
@@ -47,6 +48,7 @@ export function idleRulesWatch({ host, findings, alerting, sources, settings }: 
   return {
     applied: hear,
     copied: hear,
+    dueMs: () => dueWhile(idle.size > 0),
     look: () => {
       // Without copies no node knows all devices.
       if (!alerting.leads || (ownership.isShared && copies === undefined)) return;

@@ -1,5 +1,6 @@
 /** The node runs short of disk, memory, processor or file handles. */
 
+import { dueWhile } from "../../../io/every.ts";
 import type { Finding } from "../../../model/alerts/records.ts";
 import type { MachineResources } from "../../../model/service/machine.ts";
 import { size } from "../../../model/wording/amounts.ts";
@@ -64,6 +65,7 @@ export function machineWatch({ host: { clock, state }, findings, machine }: Watc
   const states = new Map<string, { readonly isShort: boolean; readonly sinceMs: number }>();
   let files = { sizes: [] as readonly number[], dueMs: 0 };
   return {
+    dueMs: () => Math.min(files.dueMs, dueWhile(states.values().some(({ isShort }) => isShort))),
     look: () => {
       const [figures, nowMs] = [machine() as Required<MachineResources>, clock.monotonicMs()];
       if (nowMs >= files.dueMs) files = { sizes: allFiles(state).map(sizeOf), dueMs: nowMs + FILES_MS };

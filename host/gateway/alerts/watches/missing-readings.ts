@@ -57,6 +57,12 @@ export function shortestAbsenceMs(row: DeviceRow): number {
   return (row.counts.errors > 0 ? LIMIT_AFTER_ERROR : LIMIT).ms;
 }
 
+/** Returns the age below which the evidence that was read before rules out that a metric is missing. */
+export function earliestAbsenceMs(row: DeviceRow, lagMs: number, { evidence }: Absence["cache"]): number {
+  if (evidence?.errors !== row.counts.errors) return 0;
+  return limitMsOf(evidence) - (evidence.error ? lagMs : 0);
+}
+
 /** The summary follows "temperature of DEVICE". */
 export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | undefined {
   const [{ host, settings }, { row, metric, presentMs, cache }] = [parts, absence];
@@ -64,7 +70,7 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   const ageOf = ({ error }: Evidence): number => absence.ageMs + (error ? absence.lagMs : 0);
   const [heard, newest, isBoard] = [host.heard(row.id), row.values[metric], row.model === undefined];
   const known = cache.evidence?.errors === row.counts.errors ? cache.evidence : undefined;
-  if (heard === undefined || (known && ageOf(known) < limitMsOf(known))) return undefined;
+  if (heard === undefined || absence.ageMs < earliestAbsenceMs(row, absence.lagMs, cache)) return undefined;
   // A sleeper may send its readings only when it connects, so it is judged when it has said that it has sent all.
   if (row.sleep !== undefined && (row.sleep.hasWoken || host.presence(row.id) === "online")) return undefined;
   const device = { device: row.id, tags: row.tags ?? [], place: row.place ?? "" };

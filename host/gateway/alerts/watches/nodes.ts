@@ -1,6 +1,7 @@
 /** The nodes of a site: one is gone, its clock is off, its copy falls behind, or this one has no majority. */
 
 import { ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
+import { dueWhile } from "../../../io/every.ts";
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
 import type { SiteAlerts } from "../../../model/alerts/settings.ts";
 import { duration, size } from "../../../model/wording/amounts.ts";
@@ -27,6 +28,7 @@ export function nodesWatch(parts: WatchParts): Watch {
   const looks = site === undefined ? [] : [majority(parts, site), members(parts, site), clocks(parts, site)];
   looks.push(copies(parts.host, findings), ownClock(parts));
   return {
+    dueMs: () => dueWhile(site !== undefined || parts.host.copies !== undefined),
     look: () => {
       for (const look of looks) look();
     },

@@ -6,6 +6,7 @@
  * When the majority is back, it follows its open alerts to their ends, because ending them earlier would report a wet
  * floor as dry.
  */
+import { dueWhile, ON_EVENTS } from "../../../io/every.ts";
 import { COORDINATOR } from "../../control/automations/blind-spots.ts";
 import { Findings } from "../findings.ts";
 import { CombinedRulesWatch } from "./combined-rules.ts";
@@ -17,7 +18,7 @@ const LEASELESS_MS = 15_000;
 
 export function ownRulesWatch(parts: WatchParts): Watch {
   const { host, alerting, site } = parts;
-  if (site === undefined) return { look: () => undefined };
+  if (site === undefined) return { dueMs: ON_EVENTS, look: () => undefined };
   const findings = new Findings(host, alerting.own.conditions, site.gateway);
   let troubled: ReadonlySet<string> = new Set();
   let leaselessMs: number | undefined;
@@ -48,6 +49,7 @@ export function ownRulesWatch(parts: WatchParts): Watch {
     unstored: (device) => {
       for (const watch of watches) watch.unstored?.(device);
     },
+    dueMs: () => dueWhile(true),
     look: () => {
       leaselessMs = lacksLease() ? (leaselessMs ?? host.clock.monotonicMs()) : undefined;
       const breaches = [...findings.conditions.all().values()].filter(({ breach }) => breach !== undefined);

@@ -2,7 +2,9 @@
  * Reports a value that looks like a sensor for leaks, smoke or gas, but that nothing watches. No LoRaWAN codec can
  * declare a class, so such a sensor would otherwise tell nobody.
  */
+
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import { HAZARDS, hazardInName, hazardInWord } from "../../../model/alerts/hazards.ts";
 import { truthOfValue } from "../../../model/value-words.ts";
 import { VIRTUAL_APP } from "../../control/expressions/sources.ts";
@@ -48,6 +50,7 @@ export function possibleHazardsWatch({ host, findings }: WatchParts): Watch {
     return key;
   };
   return {
+    dueMs: ON_EVENTS,
     look: (_served, due) => {
       const standing = [...findings.conditions.all()].filter(([, { code }]) => code === CODE);
       const byDevice = Map.groupBy(standing, ([, { device }]) => device);

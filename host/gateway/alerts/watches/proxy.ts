@@ -1,5 +1,7 @@
 /** Raises alerts for the problems that `tardi proxy` reports on this node. */
+
 import { ERRORS } from "../../../../protocols/table.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import { KINDS } from "../../../model/alerts/kinds.ts";
 import { reportError } from "../../../model/ports.ts";
 import type { Watch, WatchParts } from "./watch.ts";
@@ -21,6 +23,7 @@ export function proxyWatch({ host, findings, proxyProblems }: WatchParts): Watch
         findings.clear(key);
   };
   return {
+    dueMs: ON_EVENTS,
     look: () => {
       try {
         look();

@@ -1,7 +1,9 @@
 /**
  * What the gateway's own parts raise and report: the error monitor's conditions, plugins, stamps, receivers.
  */
+
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
+import { dueWhile } from "../../../io/every.ts";
 import { KINDS } from "../../../model/alerts/kinds.ts";
 import type { Finding } from "../../../model/alerts/records.ts";
 import type { Report } from "../../../model/ports.ts";
@@ -168,6 +170,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
   // Judged at once: a store that failed ends the process.
   const stops = [monitor.onAlert(take), monitor.onAlert(() => alerting.step()), monitor.onReport(reported)];
   return {
+    dueMs: () => dueWhile(runs.size > 0 || monitor.raised().length > 0),
     look: () => {
       const nowMs = clock.monotonicMs();
       for (const alert of monitor.raised()) take(alert);

@@ -1,4 +1,5 @@
 /** What boards report of their own resources. A full outbox follows from an outage, which has its alert. */
+import { ON_EVENTS } from "../../../io/every.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import type { Watch, WatchParts } from "./watch.ts";
 
@@ -6,6 +7,7 @@ const STACK_SHARE_MAX = 0.9;
 
 export function resourcesWatch({ findings }: WatchParts): Watch {
   return {
+    dueMs: ON_EVENTS,
     look: (_served, due) => {
       for (const row of due) {
         const { stackUsedBytes = 0, stackBytes } = row.resources ?? {};

@@ -69,6 +69,11 @@ export class Rounds {
     return { served, due };
   }
 
+  /** The devices are so many that they take turns, so no look can be left out. */
+  get takesTurns(): boolean {
+    return (this.#served?.length ?? 0) > TURNS.devicesMin;
+  }
+
   #list(): readonly DeviceRow[] {
     const { projection, ownership, presence } = this.#host;
     // A node of a site can lose its lease, and with it all its devices, without any record.

@@ -4,6 +4,7 @@
  * the samples come from the table of present values as they arrive.
  */
 
+import { dueWhile } from "../../../io/every.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { reportError } from "../../../model/ports.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
@@ -169,6 +170,10 @@ export class RulesWatch implements Watch {
     for (const device of judged) device.lateSinceMs = undefined;
     this.#judgeDue();
     this.#clearOrphans();
+  }
+
+  dueMs(): number {
+    return dueWhile(this.#active.size > 0);
   }
 
   close(): void {

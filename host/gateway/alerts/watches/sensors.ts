@@ -7,7 +7,7 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { presentMetrics } from "../../data/state/unit-changes.ts";
 import { titleOf, valuesOf } from "../findings.ts";
 import { SensorCheck } from "../rules/sensor-check.ts";
-import { type Evidence, judgeAbsence, shortestAbsenceMs } from "./missing-readings.ts";
+import { type Evidence, earliestAbsenceMs, judgeAbsence, shortestAbsenceMs } from "./missing-readings.ts";
 import { PerDevice, type Watch, type WatchParts } from "./watch.ts";
 
 const GROUP = "sensor";
@@ -94,9 +94,21 @@ export function sensorsWatch(parts: WatchParts): Watch {
     }
   };
 
+  const dueMsOf = (row: DeviceRow): number => {
+    const timesMs = devices
+      .of(row.id)
+      .sensors.values()
+      .map(
+        (sensor) =>
+          sensor.goodMs + Math.max(shortestAbsenceMs(row), earliestAbsenceMs(row, sensor.lagMs, sensor)),
+      );
+    return Math.min(...timesMs);
+  };
+
   return {
     applied: follow,
     copied: follow,
+    dueMs: () => devices.earliest(dueMsOf),
     look: (served, due) => {
       devices.keepOnly(served);
       if (!alerting.site.records.isLoaded) return;

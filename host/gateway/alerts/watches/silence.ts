@@ -4,6 +4,7 @@
  * that states how long it sleeps is judged by that alone (sleepers.ts).
  */
 
+import { dueWhile } from "../../../io/every.ts";
 import type { Finding, Patience } from "../../../model/alerts/records.ts";
 import { hasOutputAtRisk } from "../../../model/arbiter/arbiter.ts";
 import { duration, quantity } from "../../../model/wording/amounts.ts";
@@ -265,6 +266,15 @@ export function silenceWatch(parts: WatchParts): Watch {
     });
   };
 
+  /** A device that is online needs a look when it may go offline, and when its waiting time must be stored. */
+  const dueMsOf = ({ id, sleep }: DeviceRow): number => {
+    const heard = host.heard(id);
+    if (heard === undefined || sleep !== undefined || host.presence(id) !== "online") return dueWhile(true);
+    return (
+      heard.atMs + Math.min(heard.limitMs, waits.nextStoredMs(id, kept.get(id)?.quietMs ?? NO_RHYTHM_MS))
+    );
+  };
+
   return {
     presence: (device, state) => {
       const habit = habits.of(device);
@@ -288,6 +298,7 @@ export function silenceWatch(parts: WatchParts): Watch {
       habit.cutOffMs = clock.monotonicMs() - (unansweredMs ?? 0);
       habit.isUnanswered = unansweredMs !== undefined;
     },
+    dueMs: () => habits.earliest(dueMsOf),
     look: (served, due) => {
       habits.keepOnly(served);
       if (!alerting.site.records.isLoaded) return;

@@ -32,6 +32,12 @@ export class WaitingTimes {
       this.#stored.set(device, Math.round(waitedMs));
   }
 
+  /** Returns the wait at which update() next stores something. */
+  nextStoredMs(device: string, limitMs: number): number {
+    const nextMs = Math.max(OVERDUE_SHARE * limitMs, this.storedMs(device) + STEP_SHARE * limitMs);
+    return limitMs < LIMIT_MS_MIN || nextMs > limitMs ? Number.POSITIVE_INFINITY : nextMs;
+  }
+
   forget(device: string): void {
     this.#stored.set(device, undefined);
   }

@@ -27,6 +27,11 @@ export interface Watch
   extends Pick<OpenFeature, "applied" | "copied" | "presence" | "cutOff" | "unstored" | "ownershipGained"> {
   /** Every ten seconds, with the devices that this gateway serves, and those of them to visit now (rounds.ts). */
   look(served: readonly DeviceRow[], due: readonly DeviceRow[]): void;
+  /**
+   * Returns the monotonic time at which time alone can make a look find something (io/every.ts). It is asked only while
+   * no condition stands, because the watches get every look as long as one does.
+   */
+  dueMs(): number;
   close?(): void | Promise<void>;
 }
 
@@ -59,6 +64,14 @@ export class PerDevice<T> {
       this.#known.set(device, known);
     }
     return known;
+  }
+
+  /** Returns the earliest of the times of the devices that were served at the last look. */
+  earliest(timeOf: (row: DeviceRow) => number): number {
+    return (this.#served ?? []).reduce(
+      (least, row) => Math.min(least, timeOf(row)),
+      Number.POSITIVE_INFINITY,
+    );
   }
 
   keepOnly(served: readonly DeviceRow[]): void {

@@ -11,6 +11,7 @@ import {
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import { isOfStoppedApp } from "../../../../protocols/state-descriptions.ts";
 import { SAVED_TOO_OFTEN } from "../../../../protocols/unsaved-settings.ts";
+import { dueWhile } from "../../../io/every.ts";
 import { Exchange, type Forms, offsetsOf, tableFormOf } from "../../../model/app-data/exchange.ts";
 import { checkedTable, filledRow } from "../../../model/app-data/forms.ts";
 import { hasSameUnits, tableFor, unitsOfTable } from "../../../model/app-data/table-units.ts";
@@ -54,6 +55,7 @@ export const appData: Feature = (host) => {
       if (!isOfStoppedApp(report)) service.takeReport(device, report);
     },
     appData: (device, { bytes }) => service.take(device, bytes),
+    dueMs: () => service.dueMs(),
     tick: () => service.repeat(),
   };
 };
@@ -114,6 +116,10 @@ export class AppData {
         exchange.repeat();
         if (exchange.hasForms) this.#carryRequests(device);
       }
+  }
+
+  dueMs(): number {
+    return dueWhile(this.#exchanges.size > 0 || this.totals.isBusy);
   }
 
   /** Returns why the app has just refused this command. */

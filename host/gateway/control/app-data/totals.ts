@@ -101,4 +101,8 @@ export class Totals {
   writeDue(nowMs: number): void {
     for (const [device, { dueMs }] of this.#unwritten) if (dueMs <= nowMs) this.write(device);
   }
+
+  get isBusy(): boolean {
+    return this.#pieces.size + this.#unwritten.size > 0;
+  }
 }

@@ -4,6 +4,7 @@
  */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { dueWhile } from "../../../io/every.ts";
 import {
   type Automation,
   type AutomationService,
@@ -111,6 +112,12 @@ export function openAutomations({
         coordinator.lead();
         plan();
       },
+      dueMs: () =>
+        dueWhile(
+          coordinator.term !== undefined ||
+            coordinator.automations.length > 0 ||
+            [computed, conditions, declarations].some(({ hasEntries }) => hasEntries),
+        ),
       tick: () => {
         followSettings();
         coordinator.tick();

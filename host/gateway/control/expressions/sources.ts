@@ -154,6 +154,10 @@ export class Sources {
     this.present.stored(applied, isOwn, this);
   }
 
+  get dueMs(): number {
+    return this.devices.size > 0 ? this.#trimmedMs + TRIM_EVERY_MS : Number.POSITIVE_INFINITY;
+  }
+
   tick(): void {
     const { clock, projection } = this.host;
     const isDue = clock.monotonicMs() - this.#trimmedMs >= TRIM_EVERY_MS;

@@ -1,4 +1,5 @@
 /** Outputs as a feature of the gateway. README.md explains the design. */
+import { dueWhile } from "../../../io/every.ts";
 import { NamedAlarms } from "../../../io/named-alarms.ts";
 import type { OutputService } from "../../../model/service/outputs.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
@@ -56,6 +57,7 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
       return settings === 0 ? undefined : { settings };
     },
     handedOver: (device) => void reconciler.switches.delete(device),
+    dueMs: () => dueWhile(reconciler.devices.size > 0),
     tick: () => {
       reconciler.tick();
       raiseOutputAlerts(reconciler, host.serviceOf("alerts") as AlertParts);

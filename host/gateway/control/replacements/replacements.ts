@@ -11,6 +11,7 @@
  * Each step can be repeated, so a restart or another node simply goes on. A value that has no place in the new board's
  * app stays in the list, because an update may give it one.
  */
+
 import {
   type AskedAmount,
   encodeTotal,
@@ -21,6 +22,7 @@ import { requestError } from "../../../../protocols/error.ts";
 import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import type { SavedDeclaration } from "../../../../protocols/release-needs.ts";
 import { changesIn } from "../../../../protocols/shadow-times.ts";
+import { dueWhile } from "../../../io/every.ts";
 import type { Inherited, Replacement } from "../../../model/app-data/stored.ts";
 import { unitsOfTable } from "../../../model/app-data/table-units.ts";
 import { ordinaryWinnerOf, presentValue, put } from "../../../model/arbiter/arbiter.ts";
@@ -92,6 +94,12 @@ export const replacements: Feature<keyof ReplacementService> = (host) => {
       answerUnfitQuestion(host, device, bytes);
     },
     applied: (applied) => service.applied(applied),
+    dueMs: () =>
+      dueWhile(
+        host.projection.rows
+          .values()
+          .some((row) => row.appData?.replacement !== undefined || hasFormerStates(row)),
+      ),
     tick: () => service.tick(),
     answers: { settleReplacement: (device, choice, names) => service.settle(device, choice, names) },
   };

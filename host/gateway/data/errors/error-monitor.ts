@@ -6,7 +6,7 @@
  */
 import { ERRORS, type ErrorCode, type Severity } from "../../../../protocols/table.ts";
 import { recoveryOf } from "../../../core/recovery.ts";
-import { every } from "../../../io/every.ts";
+import { dueWhile, every } from "../../../io/every.ts";
 import type { Clock, Dispose, Logger, Meter } from "../../../io/seams.ts";
 import type { ErrorReports, Raised, Report } from "../../../model/ports.ts";
 import type { AlertView, ErrorView } from "../../../model/service/service.ts";
@@ -80,10 +80,12 @@ export class ErrorMonitor implements ErrorReports {
     this.#meter = options.meter;
     this.#logger = options.logger;
     this.#thresholds = options.thresholds ?? DEFAULT_THRESHOLDS;
-    this.#stop = every(BUCKET_MS, this.#clock, () => {
+    const checkAll = (): void => {
       const nowMs = this.#clock.monotonicMs();
       for (const pair of this.#pairs.values()) this.#check(pair, nowMs);
-    });
+    };
+    const dueMs = (): number => dueWhile(this.#pairs.values().some((pair) => rate(pair) > 0));
+    this.#stop = every(BUCKET_MS, this.#clock, checkAll, dueMs);
   }
 
   get total(): number {

@@ -27,6 +27,7 @@
 import { crc32 } from "../../../../protocols/crc.ts";
 import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
+import { every } from "../../../io/every.ts";
 import type { Clock, Disk, DiskFile, Dispose } from "../../../io/seams.ts";
 import type { StampClock, Stamps } from "../../../model/ports.ts";
 import { ignoreFullDisk } from "../../../store/disk-space.ts";
@@ -90,7 +91,7 @@ export class DurableStamps implements Stamps {
   #renewAbove = U64_MAX;
   #renewedMs = Number.NEGATIVE_INFINITY;
   #renewing: Promise<void> | undefined;
-  #stop: Dispose;
+  readonly #stop: Dispose;
   #isClosed = false;
 
   /** For openStamps(). */
@@ -101,7 +102,12 @@ export class DurableStamps implements Stamps {
     this.#stamps = options.clockFrom(kept.bound);
     // Nothing is given before the first bound is on disk.
     this.#stamps.boundPersisted(kept.bound);
-    this.#stop = this.#arm();
+    this.#stop = every(
+      CHECK_MS,
+      options.clock,
+      () => this.#check(),
+      () => this.#dueMs(),
+    );
   }
 
   next(): bigint {
@@ -211,15 +217,14 @@ export class DurableStamps implements Stamps {
     return bound > U64_MAX ? U64_MAX : bound;
   }
 
-  #arm(): Dispose {
-    return this.#options.clock.alarm(
-      CHECK_MS,
-      () => {
-        if (this.#bound < this.#above(RENEW_MS, COUNT_MS / 2)) this.renew().catch(this.#options.onError);
-        this.#stop = this.#arm();
-      },
-      { background: true },
-    );
+  #check(): void {
+    if (this.#bound < this.#above(RENEW_MS, COUNT_MS / 2)) this.renew().catch(this.#options.onError);
+  }
+
+  /** Returns the monotonic time at which only RENEW_MS of the bound are left. */
+  #dueMs(): number {
+    const { clock } = this.#options;
+    return clock.monotonicMs() + Number(this.#bound >> LOGICAL_BITS) - RENEW_MS - clock.wallMs();
   }
 }
 

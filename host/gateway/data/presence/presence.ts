@@ -3,7 +3,7 @@
  * silence that is long for it make it offline (presence-rhythm.ts).
  */
 
-import { every } from "../../../io/every.ts";
+import { dueWhile, every } from "../../../io/every.ts";
 import type { Clock, Dispose } from "../../../io/seams.ts";
 import type { DeviceState } from "../../../model/service/devices.ts";
 import { Rhythm } from "./presence-rhythm.ts";
@@ -82,7 +82,12 @@ export class PresenceBoard {
     this.#clock = options.clock;
     this.#silenceMs = options.silenceMs;
     this.#onChange = options.onChange;
-    this.#stop = every(this.#silenceMs / LOOKS, this.#clock, () => this.#look());
+    this.#stop = every(
+      this.#silenceMs / LOOKS,
+      this.#clock,
+      () => this.#look(),
+      () => this.#dueMs(),
+    );
   }
 
   get onlineCount(): number {
@@ -209,6 +214,17 @@ export class PresenceBoard {
 
   #limitMs(device: string, { rhythm }: Presence): number {
     return this.#silences.get(device) ?? rhythm.silenceMs(this.#silenceMs, this.#free.has(device));
+  }
+
+  /** Returns when the first device must be asked for a sign of life. */
+  #dueMs(): number {
+    let dueMs = Number.POSITIVE_INFINITY;
+    for (const [device, presence] of this.#devices) {
+      const askMs =
+        presence.heardMs + this.#limitMs(device, presence) - (ASKED_LOOKS * this.#silenceMs) / LOOKS;
+      dueMs = Math.min(dueMs, presence.state === "online" ? askMs : dueWhile(isAwake(presence)));
+    }
+    return dueMs;
   }
 
   #look(): void {

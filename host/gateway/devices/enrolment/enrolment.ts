@@ -1,6 +1,8 @@
 /** People's decisions on boards, brought to this node's links; and the alert that some wait. */
+
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError } from "../../../../protocols/error.ts";
+import { dueWhile } from "../../../io/every.ts";
 import type { EnrolmentService } from "../../../model/service/enrolment.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import type { SealedLinks } from "./sealed-links.ts";
@@ -28,6 +30,7 @@ export const enrolment: Feature<
   };
   return {
     name: "enrolment",
+    dueMs: () => dueWhile(links !== undefined),
     // A store that does not answer has its own alert.
     tick: () => void look().catch(ignoring(OUTAGES, DISK_FAILURES)),
     answers: {

@@ -7,6 +7,7 @@ import type { Topic } from "../../../../protocols/messages.generated.ts";
 import { type ErrorCode, LIMITS, TOPIC_ACTIONS } from "../../../../protocols/table.ts";
 import { topicMatches } from "../../../../protocols/topic-filter.ts";
 import type { NamedTopics } from "../../../access/named-topic.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import type { Delivery, Dispose } from "../../../io/seams.ts";
 import { reportError } from "../../../model/ports.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
@@ -41,6 +42,7 @@ export function openRelay(grants: () => readonly Grant[], namedTopics: NamedTopi
       brokerUp: () => {
         for (const relay of relays.values()) relay.resubscribe();
       },
+      dueMs: ON_EVENTS,
       tick: () => {
         for (const [device, relay] of relays) {
           if (host.row(device)?.isRemoved !== true) continue;

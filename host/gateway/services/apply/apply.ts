@@ -1,6 +1,8 @@
 /** `config apply`, loaded by the gateways that have use for it; and what devices were at a time. */
+
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
+import { dueWhile } from "../../../io/every.ts";
 import type { ApplyService } from "../../../model/service/apply.ts";
 import { pastOf } from "../../data/state/device-past.ts";
 import type { Feature } from "../../feature-api/feature.ts";
@@ -31,6 +33,7 @@ export const apply: Feature<keyof ApplyService> = async (host) => {
   };
   return {
     name: "apply",
+    dueMs: () => dueWhile(mayHaveWork || opened !== undefined),
     tick: () => {
       opened?.then((all) => all.reviewAlerts()).catch(ignoring(OUTAGES, DISK_FAILURES));
       recover();

@@ -8,6 +8,7 @@ import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { bridgeTopic } from "../../../../protocols/topic.ts";
 import { audited } from "../../../access/audit.ts";
 import { limitError, NODES_ONLY, recipientOf } from "../../../access/principal.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
 import type { Delivery, Dispose } from "../../../io/seams.ts";
 import { reported } from "../../../model/group-report.ts";
@@ -62,6 +63,7 @@ export const bridge: Feature<
     presenceElsewhere: () => list.changed(""),
     brokerUp: () => open.announce(),
     ownershipGained: () => open.announce(),
+    dueMs: ON_EVENTS,
     tick: () => {
       if (isDue()) open.health();
     },

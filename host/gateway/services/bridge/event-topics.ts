@@ -2,7 +2,9 @@
  * Publishes events and the report of crashes over MQTT. In a site each message comes from one node: an event of a
  * device from the node that acts on its record, and anything else from the coordinator.
  */
+
 import { bridgeTopic, TOPIC_ROOT } from "../../../../protocols/topic.ts";
+import type { Due } from "../../../io/every.ts";
 import { EVENT_TOPICS, LISTED_CRASHES_MAX } from "../../../model/service/event-topics.ts";
 import type { GatewayEvent } from "../../../model/service/service.ts";
 import { shownEvent } from "../../data/state/events.ts";
@@ -41,6 +43,7 @@ export const eventTopics: Feature = (host) => {
     },
     brokerUp: report.publish,
     ownershipGained: report.changed,
+    dueMs: report.dueMs,
     tick: report.tick,
     close: () => {
       stop();
@@ -49,7 +52,9 @@ export const eventTopics: Feature = (host) => {
   };
 };
 
-function crashesTopic(host: GatewayHost): Readonly<Record<"publish" | "changed" | "tick", () => void>> {
+function crashesTopic(
+  host: GatewayHost,
+): Readonly<Record<"publish" | "changed" | "tick", () => void> & { dueMs: Due }> {
   const { site, broker, clock, ownership, queries } = host;
   let publishedMs = Number.NEGATIVE_INFINITY;
   /** The callers of a crash are found later than its record, so news makes two reports. */
@@ -62,13 +67,15 @@ function crashesTopic(host: GatewayHost): Readonly<Record<"publish" | "changed" 
     const report = { crashes: crashes.slice(0, LISTED_CRASHES_MAX), releases };
     broker.publish(bridgeTopic(site, "crashes"), JSON.stringify(report), { retain: true, qos: 1 });
   };
+  const dueMs = (): number => publishedMs + (reportsDue > 0 ? AFTER_NEWS_MS : REFRESH_MS);
   return {
     publish,
+    dueMs,
     changed: () => {
       reportsDue = 2;
     },
     tick: () => {
-      if (clock.monotonicMs() - publishedMs >= (reportsDue > 0 ? AFTER_NEWS_MS : REFRESH_MS)) publish();
+      if (clock.monotonicMs() >= dueMs()) publish();
     },
   };
 }

@@ -1,4 +1,5 @@
 /** Finds the lines of new crashes, tells listeners of each boot and crash, and raises the alert of a crash that is new. */
+import { dueWhile } from "../../../io/every.ts";
 import { reportError } from "../../../model/ports.ts";
 import type { CrashService } from "../../../model/service/crashes.ts";
 import type { AlertParts } from "../../control/alert-parts.ts";
@@ -82,6 +83,7 @@ export const crashes: Feature<keyof CrashService> = (host) => {
       crashes: (isCounted) => views.report(isCounted),
       restarts: (query, isCounted) => views.restarts(query, isCounted),
     },
+    dueMs: () => dueWhile(projection.restarts.boards.size > 0),
     tick: () => {
       if (isBusy || projection.restarts.boards.size === 0) return;
       isBusy = true;

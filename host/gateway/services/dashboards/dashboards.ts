@@ -3,6 +3,7 @@
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import { problemsOf } from "../../../model/dashboards/layout.ts";
 import type { Dashboard, DashboardEdit, DashboardService } from "../../../model/dashboards/schemas.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
@@ -20,6 +21,7 @@ export function openDashboards(shared: Store | undefined): Serving<DashboardServ
     return {
       name: NAME,
       service,
+      dueMs: ON_EVENTS,
       tick: () => {
         if (shared === undefined || host.clock.monotonicMs() < dueMs) return;
         dueMs = host.clock.monotonicMs() + COPY_EVERY_MS;

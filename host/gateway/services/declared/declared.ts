@@ -3,9 +3,11 @@
  * edit them too. It merges by the rule of config/merge.ts. Each node has a baseline of its own, so nodes
  * whose files differ do not undo each other's work.
  */
+
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import { changedSide, isSame } from "../../../core/three-way.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import { declaredForm } from "../../../model/dashboards/layout.ts";
 import type { DashboardService } from "../../../model/dashboards/schemas.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
@@ -52,6 +54,7 @@ export function openDeclared(
       copied: onRecords,
       brokerUp: () => service.tick(),
       ownershipGained: () => service.tick(),
+      dueMs: ON_EVENTS,
       tick: () => service.tick(),
       close: () => service.close(),
     };

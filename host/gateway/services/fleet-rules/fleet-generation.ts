@@ -2,9 +2,11 @@
  * Remembers the generation of the last change that a fleet server has made here, and refuses older ones. The
  * record is the site's, so it outlasts a restart and a failover, and a restore rolls it back with the data.
  */
+
 import { handledElsewhere } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { type Generation, isGeneration } from "../../../../protocols/uplink.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import { reportError } from "../../../model/ports.ts";
 import { type FleetGenerationService, READ_EVERY_MS } from "../../../model/service/fleet-rules.ts";
 import type { Feature } from "../../feature-api/feature.ts";
@@ -43,6 +45,7 @@ export const fleetGeneration: Feature<keyof FleetGenerationService, { readonly f
   let last: Promise<unknown> = Promise.resolve();
   return {
     name: NAME,
+    dueMs: ON_EVENTS,
     tick: () => {
       if (forwarder === undefined || shared === undefined || host.clock.monotonicMs() < dueMs) return;
       dueMs = host.clock.monotonicMs() + READ_EVERY_MS;

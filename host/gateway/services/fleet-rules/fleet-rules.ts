@@ -1,6 +1,8 @@
 /** Keeps the fleet's rules, so that they also hold while the site is cut off, and adds them to its own. */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { jsonWithin } from "../../../cluster/records/store.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import type { AlertsOptions, Rule } from "../../../model/alerts/settings.ts";
 import { reportError } from "../../../model/ports.ts";
 import {
@@ -40,6 +42,7 @@ export const fleetRules: Feature<
   let dueMs = 0;
   return {
     name: NAME,
+    dueMs: ON_EVENTS,
     tick: () => {
       if (!acceptsFleetRules || shared === undefined || host.clock.monotonicMs() < dueMs) return;
       dueMs = host.clock.monotonicMs() + READ_EVERY_MS;

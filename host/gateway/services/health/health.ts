@@ -1,5 +1,7 @@
 /** The health of each device, and the history of all health. Changes are saved at each tick. */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import type { DeviceHealth, HealthChange, HealthCheck } from "../../../model/service/health.ts";
 import { SavedLists } from "../../data/state/saved-lists.ts";
 import type { Answering, GatewayHost } from "../../feature-api/feature.ts";
@@ -73,6 +75,7 @@ export function health({
       for (const { type, row } of applied)
         if (type === "hello" || type === "edited" || type === "resources") lookAtDevice(row.id);
     },
+    dueMs: ON_EVENTS,
     tick: () => {
       lookAtGateway();
       void lists.trySave();

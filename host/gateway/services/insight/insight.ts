@@ -2,7 +2,9 @@
  * What the site knows of itself. Changes and the disk's course are noted as they come; all else is worked out
  * when somebody asks, and kept for a while.
  */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { dueWhile } from "../../../io/every.ts";
 import type {
   Cause,
   GatewayTuningRule,
@@ -10,6 +12,7 @@ import type {
   Learning,
   TuningRule,
 } from "../../../model/service/insight.ts";
+import type { MachineResources } from "../../../model/service/machine.ts";
 import { causesOf } from "../../alerts/causes/causes.ts";
 import { allParts, backbone } from "../../alerts/causes/parts.ts";
 import { SavedLists } from "../../data/state/saved-lists.ts";
@@ -36,7 +39,10 @@ export interface InsightOptions {
 const unable = (): Promise<never> =>
   Promise.reject(new TardigradeError("NOT_FOUND", "This gateway was opened without `insight.learning`."));
 
-export const insight: Feature<keyof InsightService, { readonly insight?: InsightOptions }> = (host) => {
+export const insight: Feature<
+  keyof InsightService,
+  { readonly insight?: InsightOptions; readonly machine?: () => MachineResources }
+> = (host) => {
   const {
     learning = { forecast: unable, oddOnes: unable },
     tuning: rules = [],
@@ -55,6 +61,7 @@ export const insight: Feature<keyof InsightService, { readonly insight?: Insight
   const forecasts = new Forecasts(host, lists("samples"), learning);
   const tuning = new Tuning(host, rules, lists);
   const ownTuning = new GatewayTuning(host, gatewayTuning, lists);
+  const freeBytes = (): number | undefined => host.machine?.().diskFreeBytes;
   const states = new Map<string, string>();
   const gone = new Set<string>();
   return {
@@ -70,13 +77,15 @@ export const insight: Feature<keyof InsightService, { readonly insight?: Insight
       if (state === "online" && gone.delete(device)) changes.add(`device:${device}`, "online", "came back");
     },
     commanded: (device, name) => changes.add(`device:${device}`, "command", `got the command ${name}`),
+    // The free space is sampled on a machine that reports it.
+    dueMs: () => dueWhile(rules.length + gatewayTuning.length > 0 || freeBytes() !== undefined),
     tick: () => {
       for (const { id, state } of backbone(host)) {
         if ((states.get(id) ?? state) !== state)
           changes.add(id, "health", state === "failed" ? "failed" : `became ${state}`);
         states.set(id, state);
       }
-      forecasts.sampleDisk(() => host.queries.health().resources?.diskFreeBytes);
+      forecasts.sampleDisk(freeBytes);
       tuning.tick();
       ownTuning.tick();
       void save();

@@ -40,6 +40,7 @@ export function openNotes(shared: Store | undefined): Serving<NoteService> {
     return {
       name: "notes",
       service,
+      dueMs: () => (service.hasUpkeep ? dueMs : NEVER),
       tick: () => {
         if (host.clock.monotonicMs() < dueMs) return;
         dueMs = NEVER;
@@ -109,6 +110,15 @@ class Notes implements NoteService {
     await this.#write(note, { version: note.version, content: note });
     if (ownTime !== undefined || givenMs === undefined) this.#ownTimes.add(note, ownTime ?? "fromMs");
     return note;
+  }
+
+  /** Returns false if the last upkeep found no period, and no note has changed since. */
+  get hasUpkeep(): boolean {
+    return (
+      this.#known?.revision !== this.#book.revision ||
+      this.#known.periods.length > 0 ||
+      !this.#ownTimes.isEmpty
+    );
   }
 
   followClock(): Promise<void> {

@@ -26,6 +26,10 @@ export class OwnTimes {
     this.#takeStep = host.time.follow();
   }
 
+  get isEmpty(): boolean {
+    return this.#times.length === 0;
+  }
+
   add({ device, note, ...times }: Note, field: TimeField): void {
     this.#followClock();
     const storedMs = times[field] ?? 0;

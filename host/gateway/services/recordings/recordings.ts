@@ -2,6 +2,7 @@
  * Puts the pieces of recordings together, and stores them. protocols/recording.ts draws the messages. A board keeps the recording of a
  * crash until the gateway names its end as the next offset, which the gateway does only when the file is on the disk.
  */
+
 import { crc32 } from "../../../../protocols/crc.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import {
@@ -12,6 +13,7 @@ import {
   readRecordingPiece,
   recordingFile,
 } from "../../../../protocols/recording.ts";
+import { ON_EVENTS } from "../../../io/every.ts";
 import { knownDevice } from "../../../model/known-device.ts";
 import { reportError } from "../../../model/ports.ts";
 import { type Recording, type RecordingService, TAKE_RECORDING_MS } from "../../../model/service/crashes.ts";
@@ -57,6 +59,7 @@ export const recordings: Feature<keyof RecordingService> = async (host) => {
       if (piece !== undefined) service.hear(device, piece);
     },
     keepsAwake: (device) => service.isReceiving(device),
+    dueMs: ON_EVENTS,
     tick: () => service.forgetRemovedDevices(),
     close: () => service.close(),
   };

@@ -7,7 +7,9 @@
  *   plugin    host/gateway/devices/plain/plugin-decoder.ts   a breaker, then 15 minutes of rest    on
  *   takeover  host/cluster/ownership          not before the node's lease has ended  always
  */
+
 import { requestError } from "../../../../protocols/error.ts";
+import { dueWhile } from "../../../io/every.ts";
 import type { RecoveryChange, RecoveryService, RecoveryView } from "../../../model/service/recovery.ts";
 import type { RecoveryLog } from "../../data/errors/recovery-log.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
@@ -32,6 +34,7 @@ export const recovery: Feature<keyof RecoveryService, { readonly supervisor: Rec
         if (one.type === "error" && one.name === "APP_TRAP") apps.trapped(one.row.id);
     },
     ownershipGained: takeovers(host, log),
+    dueMs: () => dueWhile(host.projection.rows.values().some(({ stopped }) => stopped)),
     tick: () => {
       apps.look();
       void log.save();

@@ -3,10 +3,12 @@
  * first message, so it is in no list and raises no alert until then. What waits for it then goes the usual way, with the
  * usual checks, and is struck out afterwards. After a crash between the two, that is simply done again.
  */
+
 import { DISK_FAILURES, handledElsewhere, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { isTardigradeError, requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { Store } from "../../../cluster/records/store.ts";
+import { dueWhile } from "../../../io/every.ts";
 import { problemOf } from "../../../model/outside-values.ts";
 import type {
   BoardClaim,
@@ -46,6 +48,7 @@ export function openRegistrations(
       greeted: () => service.sweepSoon({ follows: true }),
       applied: (applied) => service.follow(applied, true),
       copied: (applied) => service.follow(applied, false),
+      dueMs: () => dueWhile(service.hasEntries),
       tick: () => service.sweepSoon(),
       close: () => book.close(),
     };
@@ -146,6 +149,10 @@ class Registrations implements RegistrationService {
   }
 
   /** One sweep runs, and at most one waits. A failing disk or store has an alert of its own. */
+  get hasEntries(): boolean {
+    return this.#known?.entries.size !== 0;
+  }
+
   sweepSoon({ follows = false } = {}): void {
     if (follows) this.#followMs = 0;
     if (this.#isSweepDue) return;

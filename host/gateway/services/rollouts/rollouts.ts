@@ -1,6 +1,8 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
+
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
 import { requestError, TardigradeError } from "../../../../protocols/error.ts";
+import { dueWhile } from "../../../io/every.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import {
   isOpen,
@@ -100,6 +102,7 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
     name: "rollouts",
     answers,
     service: sources,
+    dueMs: () => dueWhile(mayHaveAny()),
     tick,
     brokerUp: announce,
     ownershipGained: announce,

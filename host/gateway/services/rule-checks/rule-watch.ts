@@ -33,14 +33,15 @@ export function watchRules(
   const follow = (applied: readonly Applied[]): void => {
     hasNews ||= applied.some(({ type }) => CHANGES.includes(type)) || applied.some(isOfBridge);
   };
+  const dueMs = (): number =>
+    checkedMs + (hasNews ? PAUSE_MS.least + PAUSE_MS.perDevice * projection.rows.size : PAUSE_MS.most);
   const tick = (): void => {
     const parts = host.serviceOf("alerts") as WatchParts | undefined;
     if (!parts?.alerting.site.records.isLoaded || !ownership.isSpokesman) {
       checked = undefined;
       return;
     }
-    const pauseMs = hasNews ? PAUSE_MS.least + PAUSE_MS.perDevice * projection.rows.size : PAUSE_MS.most;
-    if (checked === settings() && clock.monotonicMs() - checkedMs < pauseMs) return;
+    if (checked === settings() && clock.monotonicMs() < dueMs()) return;
     checked = settings();
     checkedMs = clock.monotonicMs();
     hasNews = false;
@@ -71,5 +72,5 @@ export function watchRules(
     for (const id of parts.findings.conditions.all().keys())
       if (id.startsWith(ID) && !byEntry.has(id.slice(ID.length))) parts.findings.clear(id);
   };
-  return { name: "rule checks", applied: follow, copied: follow, tick };
+  return { name: "rule checks", applied: follow, copied: follow, dueMs, tick };
 }

@@ -36,7 +36,13 @@ export function openSavedReports(
 ): Serving<SavedReportService> {
   return (host) => {
     const service = new Reports(host, declared, shared);
-    return { name: "saved reports", service, tick: () => service.tick(), close: () => service.close() };
+    return {
+      name: "saved reports",
+      service,
+      dueMs: () => service.dueMs,
+      tick: () => service.tick(),
+      close: () => service.close(),
+    };
   };
 }
 
@@ -48,6 +54,8 @@ class Reports implements SavedReportService {
   readonly #archive: AlertArchive;
   readonly #schedule: MailSchedule;
   #looking: Promise<void> | undefined;
+  /** The last look has found no report. */
+  #hasNone = false;
   #dueMs = 0;
   #isClosed = false;
 
@@ -127,6 +135,10 @@ class Reports implements SavedReportService {
     return reportLog(this.#host, this.#archive, query, visible);
   }
 
+  get dueMs(): number {
+    return this.#hasNone && this.#declared().length === 0 ? Number.POSITIVE_INFINITY : this.#dueMs;
+  }
+
   tick(): void {
     this.#schedule.followCharge();
     if (this.#looking !== undefined || this.#host.clock.monotonicMs() < this.#dueMs) return;
@@ -153,6 +165,7 @@ class Reports implements SavedReportService {
   async #look(): Promise<void> {
     const { findings, alerting } = this.#alerts;
     const all = this.#withDeclared(await this.#saved.read());
+    this.#hasNone = all.length === 0;
     if (all.length > 0) await this.#archive.keep().catch(ignoring(OUTAGES, DISK_FAILURES));
     if (all.some(({ mail }) => mail)) await this.#mailed.read();
     if (!this.#host.ownership.isSpokesman || !alerting.site.records.isLoaded) return;

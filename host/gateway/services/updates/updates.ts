@@ -1,9 +1,12 @@
 /** Updates of the devices that this gateway serves: one sender a device at most. */
+
 import { APP_DATA } from "../../../../protocols/app-data.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ERRORS, LIMITS, PROTOCOL_MINOR, UPDATE_ACTIONS } from "../../../../protocols/table.ts";
+import { dueWhile } from "../../../io/every.ts";
 import { membershipIn } from "../../../model/board-groups.ts";
 import type { UpdateOptions, UpdateOutcome, UpdateService } from "../../../model/service/updates.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Answering, GatewayHost } from "../../feature-api/feature.ts";
 import { ended, InstallPlan, type Plan, revertPlan } from "./plans.ts";
 import { repairReporter } from "./repairs.ts";
@@ -65,6 +68,17 @@ export function updates(host: GatewayHost): Answering<keyof UpdateService> {
     }
   };
 
+  /** Returns the boards that can be reached, and that have not said that their trial is over. */
+  const toAsk = (): readonly DeviceRow[] =>
+    [...host.projection.rows.values()].filter(
+      ({ id, takesUpdates, firmware }) =>
+        takesUpdates &&
+        firmware?.isOnTrial !== false &&
+        !senders.has(id) &&
+        host.session(id) &&
+        !host.isGone(id) &&
+        !host.isAsleep(id),
+    );
   return {
     name: "updates",
     answers: {
@@ -91,17 +105,10 @@ export function updates(host: GatewayHost): Answering<keyof UpdateService> {
       for (const { type, row } of applied) if (type === "hello" || type === "edited") dismissUnfit(row.id);
     },
     // What a board says unasked may be lost.
+    dueMs: () => dueWhile(toAsk().length > 0),
     tick: () => {
-      for (const { id, takesUpdates, firmware } of host.projection.rows.values())
-        if (
-          takesUpdates &&
-          firmware?.isOnTrial !== false &&
-          !senders.has(id) &&
-          host.session(id) &&
-          !host.isGone(id) &&
-          !host.isAsleep(id)
-        )
-          host.send(id, { kind: "update", request: 1, action: UPDATE_ACTIONS.indexOf("ask"), sequence: 0 });
+      for (const { id } of toAsk())
+        host.send(id, { kind: "update", request: 1, action: UPDATE_ACTIONS.indexOf("ask"), sequence: 0 });
     },
     handedOver: (device, error) => senders.get(device)?.fail(error),
     close: () => {

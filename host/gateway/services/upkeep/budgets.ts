@@ -73,6 +73,11 @@ export class Budgets {
     await log.removeBefore(upTo);
   }
 
+  /** The disk has lacked its reserve, and has not got it back yet. */
+  get isShort(): boolean {
+    return this.#toldMs !== undefined;
+  }
+
   async limitHistory(): Promise<void> {
     const { state, historyBytesMax = Number.POSITIVE_INFINITY, onBudget, onNearBudget } = this.#options;
     const isNear = this.#usedBytes > historyBytesMax * (this.#isNear ? NEAR_SHARE.end : NEAR_SHARE.begin);

@@ -35,6 +35,11 @@ export class Filing {
     this.#options = options;
   }
 
+  /** The monotonic time before which run() does nothing, unless the store changes. */
+  get dueMs(): number {
+    return this.#files.store.changes === this.#seenChanges ? this.#lookMs : 0;
+  }
+
   /** Writes the files that are due. After `workMs` it begins no further one, and resolves with false. */
   async run(workMs: number): Promise<boolean> {
     const { clock, onError } = this.#options;

@@ -4,7 +4,7 @@
  */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { every } from "../../../io/every.ts";
+import { dueWhile, every } from "../../../io/every.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import type { HistoryCheck } from "../../../model/long-reads.ts";
 import { reportError } from "../../../model/ports.ts";
@@ -14,7 +14,7 @@ import { expiredFiles } from "../../../store/files/schedule.ts";
 import { afterOldestDay, applyBudget, hasFilesOfDays, noteKeptSince } from "../../../store/history/budget.ts";
 import type { History } from "../../../store/history/history.ts";
 import type { Meters } from "../../../store/history/key-readings.ts";
-import { dueBatch, mergeStep } from "../../../store/history/merge.ts";
+import { dueBatch, mergeStep, untilMergeMs } from "../../../store/history/merge.ts";
 import { isMigrated, migrationStep } from "../../../store/history/migration.ts";
 import { RetentionTime } from "../../data/time/retention-time.ts";
 import type { Feature } from "../../feature-api/feature.ts";
@@ -100,7 +100,12 @@ export class Maintenance {
     this.#budgets = new Budgets(options, () => this.#giveUpDay());
     this.#filing = options.historyFiles && new Filing(options.historyFiles, options);
     applyBudget(options.history, options.state, options.clock.wallMs());
-    this.#stop = every(TICK_MS, options.clock, () => this.#start(() => this.run()));
+    this.#stop = every(
+      TICK_MS,
+      options.clock,
+      () => this.#start(() => this.run()),
+      () => this.#dueMs(),
+    );
     // A new folder has nothing to migrate, so it can use files from the start.
     if (options.applied() < 0 && !isMigrated(options.state)) this.#start(() => this.#beginFiles());
   }
@@ -111,6 +116,14 @@ export class Maintenance {
       .finally(() => {
         this.#running = undefined;
       });
+  }
+
+  #dueMs(): number {
+    const { clock, state, history, historyCheck } = this.#options;
+    if (this.#merging !== undefined || historyCheck?.isOpen || this.#budgets.isShort || !isMigrated(state))
+      return dueWhile(true);
+    const mergeMs = clock.monotonicMs() + untilMergeMs(state, clock.wallMs(), history.retentionMs.raw / 2);
+    return Math.min(mergeMs, this.#expireMs, this.#filing?.dueMs ?? Number.POSITIVE_INFINITY);
   }
 
   async #beginFiles(): Promise<void> {

@@ -5,6 +5,7 @@
  */
 import type { Clock, Dispose } from "../../../io/seams.ts";
 import { SkewedClock } from "../../machine/skewed-clock.ts";
+import { SimulationTime } from "./time.ts";
 
 const CALM_RATE = 1 / 1024;
 /** A fixed delay this short gathers the messages of a request, and must not hold that request up. */
@@ -81,13 +82,24 @@ export class SparseHeartbeats implements Clock {
 /** The clock of one process. Its heartbeats pause and end with it. */
 export class ProcessClock extends SkewedClock {
   readonly heartbeats: Clock | undefined;
+  readonly #time: SimulationTime | undefined;
 
   constructor(world: Clock, sparse: SparseHeartbeats | undefined, rate = 1) {
     super(world, rate);
+    this.#time = sparse && world instanceof SimulationTime ? world : undefined;
     this.heartbeats = sparse && {
       monotonicMs: () => sparse.monotonicMs(),
       wallMs: () => this.wallMs(),
       alarm: (delayMs, call) => this.alarmOn(sparse, delayMs, call),
     };
+  }
+
+  /** Routine work rests only in a simulation whose heartbeats are sparse. */
+  routineAlarm(intervalMs: number, call: () => void, dueMs: () => number): Dispose {
+    const time = this.#time;
+    if (time === undefined) return this.alarm(intervalMs, call);
+    const restMs = (): number => this.worldMsOf(dueMs() - this.monotonicMs());
+    const alarm: Clock["alarm"] = (delayMs, ring) => time.restingAlarm(delayMs, ring, restMs);
+    return this.alarmOn({ alarm }, this.worldMsOf(intervalMs), call);
   }
 }

@@ -1,12 +1,19 @@
 /**
  * The virtual time of a simulation. It passes while at least one caller waits for something. It stands still
  * during real work, such as loading a module, writing one of a node's small files, or building an app.
+ *
+ * Routine work, such as a gateway's tick, says when it is next due (io/every.ts). Its turns before that time are
+ * skipped while nothing else happens in the whole simulation. Any other alarm, and any code of the story, ends that
+ * rest, so nobody has to report a change. The turns that do take place keep their times and their order.
  */
 import { setImmediate } from "node:timers/promises";
 import { hasFileRequests, watchFileRequests } from "../../../io/file-requests.ts";
+import type { Dispose } from "../../../io/seams.ts";
 import { SimulatedClock } from "../../machine/clock.ts";
 
 const WAIT_MS_MAX = 3_600_000;
+/** A turn that is this close to being needed takes place, because two clocks round their times differently. */
+const ROUNDING_MS = 1;
 
 interface Waiter extends PromiseWithResolvers<void> {
   readonly condition: () => boolean;
@@ -27,11 +34,21 @@ export class SimulationTime extends SimulatedClock {
   #driving: Promise<void> | undefined;
   #failure: Error | undefined;
   #isClosed = false;
+  /** The last time at which anything but routine work has happened. */
+  #eventMs = 0;
+  /** What the last alarm was. */
+  #rung: "event" | "routine" | "skipped" = "event";
 
   constructor(options: TimeOptions) {
     super({ isPure: true, wallMs: options.wallMs });
     this.#options = options;
     watchFileRequests();
+  }
+
+  /** Routine work that sets an alarm has changed something. */
+  override alarm(delayMs: number, call: () => void): Dispose {
+    this.#eventMs = this.monotonicMs();
+    return super.alarm(delayMs, call);
   }
 
   override advance(ms: number): Promise<void> {
@@ -50,6 +67,21 @@ export class SimulationTime extends SimulatedClock {
     });
     await this.#wait(() => isLate || condition()).finally(cancel);
     if (isLate) throw this.#options.explain(`This did not happen within ${limitMs / 1000} s: ${what}`);
+  }
+
+  /** Calls after one interval, or after several if nothing happens. `restMs` returns how long the work can wait. */
+  restingAlarm(intervalMs: number, call: () => void, restMs: () => number): Dispose {
+    let dueMs: number | undefined;
+    const ring = (): void => {
+      const nowMs = this.monotonicMs();
+      const isQuiet = nowMs - this.#eventMs > intervalMs + ROUNDING_MS;
+      if (isQuiet) dueMs ??= nowMs + restMs();
+      this.#rung = isQuiet && nowMs + ROUNDING_MS < (dueMs ?? 0) ? "skipped" : "routine";
+      if (this.#rung === "skipped") cancel = super.alarm(intervalMs, ring);
+      else call();
+    };
+    let cancel = super.alarm(intervalMs, ring);
+    return () => cancel();
   }
 
   /** Lets time pass until the promise is settled. */
@@ -99,8 +131,10 @@ export class SimulationTime extends SimulatedClock {
       await this.settle();
       while (hasFileRequests()) await setImmediate();
       const work = this.#isClosed ? undefined : this.#realWork.shift();
-      if (work !== undefined) await work();
-      else if (this.#waiters.size === 0) isNeeded = false;
+      if (work !== undefined) {
+        this.#eventMs = this.monotonicMs();
+        await work();
+      } else if (this.#waiters.size === 0) isNeeded = false;
       else this.#step();
     }
     this.#driving = undefined;
@@ -112,11 +146,19 @@ export class SimulationTime extends SimulatedClock {
       for (const waiter of this.#waiters) {
         if (!waiter.condition()) continue;
         this.#waiters.delete(waiter);
+        this.#eventMs = this.monotonicMs();
         return waiter.resolve();
       }
-      this.ringNext(Number.POSITIVE_INFINITY);
+      while (this.#ring() === "skipped");
     } catch (error) {
       this.fail(error);
     }
+  }
+
+  #ring(): string {
+    this.#rung = "event";
+    this.ringNext(Number.POSITIVE_INFINITY);
+    if (this.#rung === "event") this.#eventMs = this.monotonicMs();
+    return this.#rung;
   }
 }

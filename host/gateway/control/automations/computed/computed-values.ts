@@ -94,6 +94,10 @@ export class ComputedValues {
     if (this.#waiting.size > 0) this.#alarms.once("waiting", SOON_MS, () => this.#wake());
   }
 
+  get hasEntries(): boolean {
+    return this.#entries.length > 0;
+  }
+
   tick(): void {
     const { sources } = this.#parts;
     for (const instance of this.#instances.values()) this.#due.add(instance);

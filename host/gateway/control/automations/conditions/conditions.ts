@@ -108,6 +108,10 @@ export class Conditions implements ConditionParts {
     }
   }
 
+  get hasEntries(): boolean {
+    return this.#entries.length > 0;
+  }
+
   tick(): void {
     this.#lookAtAll();
     for (const [rank, blindSpots] of this.#blindSpots)

@@ -41,6 +41,10 @@ export class Declarations {
     for (const { type, row } of applied) if (type === "hello" || type === "edited") this.#declare(row);
   }
 
+  get hasEntries(): boolean {
+    return this.#variables.length > 0;
+  }
+
   tick(): void {
     if (this.#isRefused) this.plan(this.#variables);
     this.#blindSpots.look(this.#variables, (one) => this.#problemOf(one));
