@@ -66,12 +66,20 @@ export function below(prefix: string): Pick<KeyRange, "from" | "to"> {
 
 export async function* entriesOf(
   store: Store,
-  { from, to }: Pick<KeyRange, "from" | "to">,
+  range: Pick<KeyRange, "from" | "to">,
 ): AsyncGenerator<readonly [string, string]> {
+  for await (const page of pagesOf(store, range)) yield* page;
+}
+
+/** Works like entriesOf(), but yields many entries at once, which saves several promises for each. */
+export async function* pagesOf(
+  store: Store,
+  { from, to }: Pick<KeyRange, "from" | "to">,
+): AsyncGenerator<readonly (readonly [string, string])[]> {
   for (let next = from; ;) {
     const page = await store.range({ from: next, to, limit: PAGE_KEYS });
     if (page.length === 0) return;
-    yield* page;
+    yield page;
     next = `${page.at(-1)?.[0]}\u0000`;
   }
 }

@@ -19,7 +19,7 @@ import {
   unfitValuesOf,
   watched,
 } from "./device-figures.ts";
-import type { Report, Rollout } from "./records.ts";
+import { isStoredAs, type Report, type Rollout } from "./records.ts";
 
 /** For a device to be heard by a node that has just taken it over. */
 const SILENT_MS = 60_000;
@@ -95,7 +95,7 @@ export class DeviceRun {
     } else if (state !== "reverting" && !isFollowed) this.stop();
     this.#step = step;
     // Once stored it is news no more, and must not hide a later verdict.
-    if (JSON.stringify(stored) === JSON.stringify(report)) this.#news = {};
+    if (isStoredAs(report, stored)) this.#news = {};
     if (row === undefined) return report;
     this.#absenceMs = Math.max(this.#absenceMs, allowedAbsenceMs(row));
     if (row.isRemoved || isReplaced(row, report)) return this.#skip(rollout, row, stored);

@@ -14,7 +14,7 @@ import { isGrave } from "./device-figures.ts";
 import { DeviceRun } from "./device-run.ts";
 import { type Member, waitingOf } from "./group-turns.ts";
 import { isInHours } from "./policy.ts";
-import type { Report, Rollout } from "./records.ts";
+import { isStoredAs, type Report, type Rollout } from "./records.ts";
 import type { RolloutStore } from "./rollout-store.ts";
 import { advanced, listWith } from "./saga.ts";
 import type { Transfers } from "./transfers.ts";
@@ -163,7 +163,7 @@ export class RolloutDriver {
       runs.set(device, run);
       const was = reports.get(device);
       const is = run.next(rollout, was, maySend, !waiting.has(device));
-      if (JSON.stringify(is) !== JSON.stringify(was)) changes.push({ device, was, is });
+      if (!isStoredAs(is, was)) changes.push({ device, was, is });
     }
     await Promise.all(
       changes.map(async ({ device, ...change }) => {

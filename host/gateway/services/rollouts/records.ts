@@ -86,3 +86,13 @@ export function isInForce({ isKept, state }: Rollout): boolean {
 export function isEndedCatchUp({ catchesUp, state, isAlarming }: Rollout): boolean {
   return catchesUp !== undefined && (state === "done" || (state === "paused" && isAlarming === true));
 }
+
+/** Returns whether a report would be stored as it is already. Most are copies, which need not be turned into text. */
+export function isStoredAs(report: Report, stored: Report | undefined): boolean {
+  if (stored === undefined) return false;
+  const keys = Object.keys(report) as (keyof Report)[];
+  const isCopy =
+    keys.length === Object.keys(stored).length &&
+    keys.every((key) => key in stored && report[key] === stored[key]);
+  return isCopy || JSON.stringify(report) === JSON.stringify(stored);
+}

@@ -2,14 +2,21 @@
 
 import { base64Of, bytesOfBase64 } from "../../../../protocols/bytes.ts";
 import { DISK_FAILURES, ignoring, OUTAGES } from "../../../../protocols/dropped-errors.ts";
-import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
-import type { KeptRelease } from "../../../model/service/rollouts.ts";
+import { below, pagesOf, type Store } from "../../../cluster/records/store.ts";
+import { isOpen, type KeptRelease } from "../../../model/service/rollouts.ts";
 import { LIST_KEY, type PlanNotes, parseList, type Report, type Rollout } from "./records.ts";
 
 const PART_CHARS = 48_000;
 
+interface ParsedReport {
+  readonly text: string;
+  readonly report: Report;
+}
+
 export class RolloutStore {
   readonly #store: Store;
+  /** The reports of open rollouts, by rollout and device. A round reads all of them, and few have changed. */
+  readonly #parsed = new Map<number, Map<string, ParsedReport>>();
 
   constructor(store: Store) {
     this.#store = store;
@@ -17,7 +24,10 @@ export class RolloutStore {
 
   /** Newest first. */
   async list(): Promise<readonly Rollout[]> {
-    return parseList(await this.#store.get(LIST_KEY));
+    const list = parseList(await this.#store.get(LIST_KEY));
+    for (const id of this.#parsed.keys())
+      if (!list.some((one) => one.id === id && isOpen(one))) this.#parsed.delete(id);
+    return list;
   }
 
   /** `change` is called again when another node came between. What the new list no longer names is removed. */
@@ -58,7 +68,14 @@ export class RolloutStore {
   }
 
   async reports({ id }: Rollout): Promise<Map<string, Report>> {
-    return new Map((await this.#all(`report/${id}/`)).map(([device, text]) => [device, JSON.parse(text)]));
+    const texts = await this.#all(`report/${id}/`);
+    const parsed = this.#parsed.getOrInsertComputed(id, () => new Map());
+    const reports = new Map<string, Report>();
+    for (const [device, text] of texts) {
+      if (parsed.get(device)?.text !== text) parsed.set(device, { text, report: JSON.parse(text) });
+      reports.set(device, (parsed.get(device) as ParsedReport).report);
+    }
+    return reports;
   }
   /** False where the device's next node has written first. */
   swapReport(
@@ -100,8 +117,8 @@ export class RolloutStore {
   async #all(folder: string): Promise<(readonly [name: string, value: string])[]> {
     const prefix = `rollouts/${folder}`;
     const all: (readonly [string, string])[] = [];
-    for await (const [key, value] of entriesOf(this.#store, below(prefix)))
-      all.push([key.slice(prefix.length), value]);
+    for await (const page of pagesOf(this.#store, below(prefix)))
+      for (const [key, value] of page) all.push([key.slice(prefix.length), value]);
     return all;
   }
 
