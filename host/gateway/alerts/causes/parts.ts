@@ -29,7 +29,8 @@ export function partsOf(
 /** Nodes and services. */
 export function backbone(host: GatewayHost): readonly Part[] {
   const { checks, state, cluster } = host.queries.health();
-  const { shared } = host.queries.info();
+  // The information visits every device, and says nothing that matters here about a gateway that runs alone.
+  const shared = cluster && host.queries.info().shared;
   const services = Object.entries({ broker: BROKER, forwarder: UPLINK, cluster: STORE }).flatMap(
     ([name, id]): Part[] => {
       const check = checks.find((one) => one.name === name);
