@@ -43,7 +43,7 @@ export interface UartReceiver extends Lead {
 }
 
 /** This share of a character absorbs the rounding of times. */
-const ROUNDING = 1e-3;
+const ROUNDING = 1e-6;
 
 export function characterNs(format: UartFormat): number {
   return (sentBitsOf(format) * SECOND) / format.baud;
