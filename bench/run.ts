@@ -267,6 +267,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 5,
     load: async () => (await import("./proxy/faults.ts")).proxyFaultsSuite,
   },
+  simulation: {
+    about:
+      "the CPU time of a simulated day of the cold chain and an hour of a group, beside the last release",
+    rounds: 1,
+    load: async () => (await import("./gateway/simulation.ts")).simulationSuite,
+  },
   world: {
     about: "node-seconds with faults that a simulated cluster lives through in a minute",
     rounds: 3,
