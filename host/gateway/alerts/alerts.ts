@@ -83,14 +83,12 @@ export const alerts: Feature<
   { readonly alerts?: AlertsOptions; readonly machine?: () => MachineResources }
 > = async (host) => {
   const { alerts: options = {}, machine = () => ({}) } = host;
-  let last: { readonly own: unknown; readonly inForce: AlertSettings } | undefined;
   // The rules in force are the site's own and those of its fleet server.
-  const settings = (): AlertSettings => {
-    const [own, { rules }] = [options.settings?.(), host.queries.rules()];
-    if (last === undefined || last.own !== own || last.inForce.rules !== rules)
-      last = { own, inForce: { ...DEFAULT_SETTINGS, ...own, rules } };
-    return last.inForce;
-  };
+  const settings = (): AlertSettings => ({
+    ...DEFAULT_SETTINGS,
+    ...options.settings?.(),
+    rules: host.queries.rules().rules,
+  });
   const { monitor, appender, events, projection, logger } = host;
   const { site, proxyProblems, limitedTags = () => [] } = options;
   const file = new FileRecords(host.disk);
