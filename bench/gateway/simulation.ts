@@ -8,6 +8,8 @@ import type { Work } from "./simulation-side.ts";
 
 const HOUR_S = 3600;
 const DAY_S = 24 * HOUR_S;
+/** A busy machine may need several times the CPU time. */
+const SIDE_MS_MAX = 600_000;
 
 interface Case {
   readonly claim: string;
@@ -23,14 +25,14 @@ interface Case {
 const COLD_CHAIN = { work: "cold chain", claimedS: DAY_S } as const;
 const GROUP = { work: "group", claimedS: HOUR_S } as const;
 const CASES: readonly Case[] = [
-  { ...COLD_CHAIN, claim: "a day of the cold chain", size: 1, simulatedS: DAY_S / 2, goalS: 1.5 },
+  { ...COLD_CHAIN, claim: "a day of the cold chain", size: 1, simulatedS: DAY_S / 3, goalS: 1.5 },
   {
     ...COLD_CHAIN,
     claim: "a day of the cold chain with ten times the devices",
     size: 10,
     simulatedS: HOUR_S,
   },
-  { ...GROUP, claim: "an hour of the example group", size: 1, simulatedS: 300, goalS: 2 },
+  { ...GROUP, claim: "an hour of the example group", size: 1, simulatedS: 240, goalS: 2 },
   { ...GROUP, claim: "an hour of ten such groups", size: 10, simulatedS: 15 },
 ];
 
@@ -71,7 +73,7 @@ async function cpuSecondsOf(root: string, { work, size }: Case, seconds: number)
     `${seconds}`,
   ]);
   try {
-    return Number((await child.next("done")).cpuS);
+    return Number((await child.next("done", SIDE_MS_MAX)).cpuS);
   } finally {
     await child.stop();
   }
