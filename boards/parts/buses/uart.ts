@@ -26,7 +26,7 @@ export interface UartReceiverOptions {
   readonly format: () => UartFormat | undefined;
   /** `isWhole`: parity and stop bit were right. */
   readonly onByte: (byte: number, isWhole: boolean) => void;
-  /** Gets the inner characters of a frame, some time after they have arrived. Without it, onByte() gets each in time. */
+  /** Gets the inner characters of a frame some time after their arrival. Without it, onByte() gets each in time. */
   readonly onInner?: (bytes: readonly number[]) => void;
 }
 

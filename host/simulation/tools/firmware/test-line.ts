@@ -5,9 +5,9 @@
  *
  * Characters that overlap in time garble each other for whoever hears both. Every sender hears its own echo.
  *
- * Without noise or a second sender, the line carries a frame whole. It passes the inner characters on when the first one
- * has ended, and the boards wake only for the first and the last. If anything changes meanwhile, the line takes back
- * what has not been sent yet, and goes on with single characters.
+ * Without noise or a second sender, the line carries a frame whole. It passes the inner characters on when the first
+ * one has ended, and the boards wake only for the first and the last. If anything changes meanwhile, the line takes
+ * back what has not been sent yet, and goes on with single characters.
  */
 import { characterNs } from "../../../../boards/parts/buses/uart.ts";
 import type { Rs485 } from "../../../../boards/parts/rs485.ts";
