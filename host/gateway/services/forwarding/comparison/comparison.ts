@@ -11,7 +11,6 @@
 
 import type { Confirmation } from "../../../../../protocols/uplink.ts";
 import { growingDelayMs } from "../../../../core/policy/growing-delay.ts";
-import { dueWhile } from "../../../../io/every.ts";
 import type { LiveMessage } from "../../../../io/seams.ts";
 import { keyOf } from "../../../../model/alerts/records.ts";
 import { isLargeStep } from "../../../../model/wall-clock.ts";
@@ -94,12 +93,6 @@ export class FleetComparison {
         (one.type === "readings" && one.readings.some(({ timeMs }) => timeMs < compared.untilMs))
       )
         compared.offset = Math.max(compared.offset, one.offset);
-  }
-
-  /** The monotonic time at which look() begins the next round. A running round needs every look. */
-  get dueMs(): number {
-    if (this.#talk !== undefined) return dueWhile(true);
-    return this.#epoch === undefined ? Number.POSITIVE_INFINITY : this.#dueMs;
   }
 
   /** Begins a round if one is due. Call it regularly while the uplink is connected. */

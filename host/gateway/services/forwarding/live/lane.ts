@@ -62,11 +62,6 @@ export class Lane {
     for (const message of this.#ready.splice(0)) message.done("again");
   }
 
-  /** It has something to send, now or after a pause. */
-  get isBusy(): boolean {
-    return !this.isEmpty || this.#ready.length > 0 || this.#retryMs !== undefined;
-  }
-
   next(): LiveMessage | undefined {
     if (this.#retryMs !== undefined && this.#options.clock.monotonicMs() >= this.#retryMs) {
       this.#retryMs = undefined;

@@ -7,7 +7,7 @@
 import { HEARTBEAT_MS } from "../../../../../protocols/uplink.ts";
 import { nameOfZone } from "../../../../core/time-zone.ts";
 import { guarded } from "../../../../io/boundary.ts";
-import { dueWhile, every } from "../../../../io/every.ts";
+import { every } from "../../../../io/every.ts";
 import type { Dispose, Hold, LiveMessage } from "../../../../io/seams.ts";
 import { keyOf } from "../../../../model/alerts/records.ts";
 import type { AlertView } from "../../../../model/service/alerts.ts";
@@ -145,12 +145,7 @@ export class UplinkLive implements LiveSide {
         sends: (kind) => kinds.includes(kind),
       });
     this.#refresh();
-    this.#stop = every(
-      LOOK_MS,
-      this.#host.clock,
-      () => this.#look(),
-      () => this.#dueMs(),
-    );
+    this.#stop = every(LOOK_MS, this.#host.clock, () => this.#look());
   }
 
   close(): void {
@@ -255,24 +250,13 @@ export class UplinkLive implements LiveSide {
     return { ...message, done: (outcome) => (outcome === "accepted" ? hold(payload, done) : done(outcome)) };
   }
 
-  get #healthDueMs(): number {
-    const hasNewDevices = this.#host.projection.rows.size !== this.#devicesTold;
-    return this.#heartbeatMs - (hasNewDevices ? HEARTBEAT_MS - NEW_DEVICES_MS : 0);
-  }
-
-  #dueMs(): number {
-    const { backlogBytes = 0 } = this.#forwarder?.info() ?? {};
-    if (backlogBytes > 0 || this.#round.isRunning || this.#sending.some((lane) => lane.isBusy))
-      return dueWhile(true);
-    return Math.min(this.#healthDueMs, this.#comparison?.dueMs ?? Number.POSITIVE_INFINITY);
-  }
-
   #look(): void {
     const { connected = false, backlogBytes = 0 } = this.#forwarder?.info() ?? {};
     if (!connected) return;
     this.#lookAtAlerts();
     if (this.#options.confirm) this.#lookAtRules();
-    if (this.#host.clock.monotonicMs() >= this.#healthDueMs) this.#lanes.health.add("");
+    const earlyMs = this.#host.projection.rows.size === this.#devicesTold ? 0 : HEARTBEAT_MS - NEW_DEVICES_MS;
+    if (this.#host.clock.monotonicMs() >= this.#heartbeatMs - earlyMs) this.#lanes.health.add("");
     if (backlogBytes > BEHIND_BYTES) this.#beginRound(ROUND_PAUSE.leastMs);
     this.#comparison?.look();
     this.#forwarder?.wake();
