@@ -15,10 +15,13 @@ import type { ServerResponse } from "node:http";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Clock, Dispose, Logger, Meter } from "../io/seams.ts";
 import type { GatewayEvent, GatewayService } from "../model/service/service.ts";
+import { CompressedStream } from "./compression.ts";
 import type { EventFilter } from "./limited-events.ts";
 
 export const CLIENTS_MAX = 64;
 export const QUEUE_BYTES_MAX = 1024 * 1024;
+/** A compressed stream is closed too when this much text waits for its compression. */
+const UNCOMPRESSED_CHARS_MAX = 4 * QUEUE_BYTES_MAX;
 /** Events between two writes; replay may tell many in one go. */
 export const QUEUE_EVENTS_MAX = 10_000;
 /** Below the 30 to 60 seconds after which proxies drop an idle connection. */
@@ -45,6 +48,7 @@ export interface StreamOptions {
   /** Asked every LOOK_MS: the stream of a revoked token or an ended log-in ends. */
   readonly isAllowed?: () => boolean;
   readonly filter?: EventFilter;
+  readonly isCompressed?: boolean;
 }
 
 interface EventStreamOptions {
@@ -58,7 +62,7 @@ export function eventStreams(options: EventStreamOptions): EventStreams {
   const open = new Set<EventStream>();
   const updateGauge = (): void => options.meter.gauge("sse_clients", open.size);
   return {
-    open: (response, { from, filter = (event) => event, isAllowed = () => true }) => {
+    open: (response, { from, filter = (event) => event, isAllowed = () => true, isCompressed = false }) => {
       if (open.size >= CLIENTS_MAX) {
         throw new TardigradeError(
           "QUEUE_FULL",
@@ -72,7 +76,7 @@ export function eventStreams(options: EventStreamOptions): EventStreams {
       });
       open.add(stream);
       updateGauge();
-      stream.start(from, filter);
+      stream.start(from, filter, isCompressed);
     },
     get clients() {
       return open.size;
@@ -87,6 +91,7 @@ class EventStream {
   readonly #options: EventStreamOptions & { readonly isAllowed: () => boolean };
   readonly #response: ServerResponse;
   readonly #onEnd: (reason: CloseReason) => void;
+  #compressed: CompressedStream | undefined;
   #pending: GatewayEvent[] = [];
   #flushing = false;
   #ended = false;
@@ -106,8 +111,9 @@ class EventStream {
     this.#onEnd = onEnd;
   }
 
-  start(from: number | undefined, filter: EventFilter): void {
+  start(from: number | undefined, filter: EventFilter, isCompressed: boolean): void {
     const response = this.#response;
+    if (isCompressed) this.#compressed = new CompressedStream(response);
     response.on("close", () => this.#finish("client"));
     response.on("error", () => this.#finish("client"));
     response.writeHead(200, {
@@ -118,7 +124,7 @@ class EventStream {
       connection: "close",
       "x-content-type-options": "nosniff",
     });
-    response.write(`retry: ${RETRY_MS}\n\n`);
+    this.#body.write(`retry: ${RETRY_MS}\n\n`);
     this.#armHeartbeat();
     this.#look();
     try {
@@ -139,7 +145,7 @@ class EventStream {
     if (this.#ended) return;
     const response = this.#response;
     this.#finish(reason);
-    response.end(`event: closed\ndata: ${JSON.stringify({ error: { code, message } })}\n\n`);
+    this.#body.end(`event: closed\ndata: ${JSON.stringify({ error: { code, message } })}\n\n`);
     const { clock } = this.#options;
     const stop = clock.alarm(LINGER_MS, () => response.destroy(), { background: true });
     response.on("close", stop);
@@ -173,8 +179,13 @@ class EventStream {
       text += `event: ${event.type}\ndata: ${JSON.stringify(event)}\n\n`;
     }
     this.#options.meter.count("sse_events", undefined, events.length);
-    this.#response.write(text);
-    if (this.#response.writableLength > QUEUE_BYTES_MAX) this.#tooSlow();
+    this.#body.write(text);
+    const isBehind = (this.#compressed?.waitingChars ?? 0) > UNCOMPRESSED_CHARS_MAX;
+    if (isBehind || this.#response.writableLength > QUEUE_BYTES_MAX) this.#tooSlow();
+  }
+
+  get #body(): Pick<CompressedStream, "write" | "end"> {
+    return this.#compressed ?? this.#response;
   }
 
   #tooSlow(): void {
@@ -188,7 +199,7 @@ class EventStream {
     this.#stopHeartbeat = this.#options.clock.alarm(
       HEARTBEAT_MS,
       () => {
-        this.#response.write(": heartbeat\n\n");
+        this.#body.write(": heartbeat\n\n");
         this.#armHeartbeat();
       },
       { background: true },

@@ -16,8 +16,10 @@ import type { AuditArchive } from "../io/audit/entry.ts";
 import type { Clock, Logger, Meter, Secrets } from "../io/seams.ts";
 import { type ServerTls, tlsOptions } from "../io/tls/server-options.ts";
 import { NoFields } from "../model/operations/schema-parts.ts";
+import type { Visible } from "../model/visible.ts";
 import { checkHost, forwardedError, isForwarded, isLoopback, OPEN_ROUTES } from "./access.ts";
 import { addAudit } from "./audit-hook.ts";
+import { addCompression } from "./compression.ts";
 import { errorBody, retryAfterOf, statusOf, toClientError } from "./error-status.ts";
 import { Identity } from "./identity.ts";
 import { hostOf, pathWithin } from "./origin.ts";
@@ -72,8 +74,8 @@ export interface GuardOptions {
   /** Origins whose pages may ask with a token; none by default. */
   readonly corsOrigins?: readonly string[];
   readonly meter: Meter;
-  /** Text of /metrics. */
-  readonly metrics: () => Promise<string>;
+  /** Returns the text of /metrics, which must have only the devices that the caller may see. */
+  readonly metrics: (visible?: Visible) => Promise<string>;
   readonly clock: Clock;
   /** In a simulation, this says how many times faster than real time the wall clock runs. */
   readonly clockSpeed?: () => number;
@@ -127,6 +129,7 @@ export async function guardedApp(
     await app.register((await import("@fastify/cors")).default, { ...CORS, origin: [...corsOrigins] });
   identity.addTo(app);
   addAudit(app, { ...options, identity });
+  addCompression(app);
   return { app, identity };
 }
 

@@ -13,9 +13,8 @@ export function limitedEvents(
   clock: Pick<Clock, "wallMs">,
 ): EventFilter {
   const { has } = visible;
-  const ids = service.devices({ withoutMetrics: true }).map(({ id }) => id);
   /** The client knows these devices, so it has to learn when one is no longer its own. */
-  const known = new Set(ids.filter(has));
+  const known = new Set(service.devices({ withoutMetrics: true }, visible).map(({ id }) => id));
   const alertFor = alertFilter(service, visible, clock);
   return (event) => {
     switch (event.type) {

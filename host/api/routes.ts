@@ -12,6 +12,7 @@ import { GatewayEvent } from "../model/schemas/events.ts";
 import { Release } from "../model/schemas/rollouts.ts";
 import type { GatewayService } from "../model/service/service.ts";
 import type { Visible } from "../model/visible.ts";
+import { takesGzip } from "./compression.ts";
 import type { EventStreams } from "./event-stream.ts";
 import type { Identity } from "./identity.ts";
 import { limitedEvents } from "./limited-events.ts";
@@ -134,6 +135,8 @@ function addEventRoute(
       streams.open(reply.raw, {
         ...(from === undefined ? {} : { from }),
         ...(visible.tags && { filter: limitedEvents(service, visible, clock) }),
+        // Only a stream that begins in the past is known to be large.
+        isCompressed: from !== undefined && takesGzip(request.headers),
         isAllowed: () => identity.isStill(request),
       });
       reply.hijack();

@@ -7,7 +7,6 @@ import { Dispatcher } from "../gateway/feature-api/dispatcher.ts";
 import type { Clock } from "../io/seams.ts";
 import type { GatewayService } from "../model/service/service.ts";
 import type { Visible } from "../model/visible.ts";
-import { limitedMetrics } from "../observe/limited-metrics.ts";
 import { requireSafeListen } from "./access.ts";
 import { type AdminRouteOptions, addAdminRoutes } from "./admin/routes.ts";
 import { addAuditRoutes } from "./audit-routes.ts";
@@ -101,9 +100,7 @@ export async function buildApp(
     addConfigRoutes(scope, { ...options, identity });
     addAdminRoutes(scope, options, identity);
     addServerRoutes(scope, options);
-    addMonitoringRoutes(scope, async (request) =>
-      limitedMetrics(await options.metrics(), visibleTo(request)),
-    );
+    addMonitoringRoutes(scope, (request) => options.metrics(visibleTo(request)));
   });
   await app.ready();
   return app;

@@ -78,13 +78,13 @@ export class ClientSubscriptions {
 
   /** Retained messages go out as fast as the client reads; which ones is looked up when its turn comes. */
   replay(): void {
-    const { router, session } = this.#options;
+    const { router, session, who } = this.#options;
     // A timer or the disk can call this after the client has left, when no message could ever be sent.
     while (this.isReplaying && session.link === this.#link && session.isIdle && !this.#link.isClogged) {
       const replay = this.#replays[0] as Replay;
       const { subscription } = replay;
       const isAlive = session.subscriptions.get(subscription.text) === subscription;
-      const messages = replay.messages ?? (isAlive ? router.retainedFor(subscription.filter) : []);
+      const messages = replay.messages ?? (isAlive ? router.retainedFor(subscription.filter, who.tags) : []);
       const count = router.replay(session, subscription, messages);
       if (count === messages.length) this.#replays.shift();
       else replay.messages = messages.slice(count);

@@ -357,7 +357,7 @@ export class Connection {
       isClean,
       expiryS,
     });
-    session.identity = who;
+    router.sessions.identify(session, who);
     if (isPresent) router.admit(session, who);
     const number = (id: number): number | undefined => properties?.numbers.get(id);
     const client = new Client({

@@ -9,8 +9,11 @@ export type PayloadOf = (topic: string) => string | undefined;
 
 export class LazyRetained {
   readonly #topics = new Map<string, PayloadOf>();
+  /** The first levels of all topics so far. A filter that begins with another needs no search. */
+  readonly #roots = new Set<string>();
 
   set(topic: string, payloadOf: PayloadOf): void {
+    if (!this.#topics.has(topic)) this.#roots.add(rootOf(topic));
     this.#topics.set(topic, payloadOf);
   }
 
@@ -20,6 +23,8 @@ export class LazyRetained {
 
   /** Builds and forgets the messages that match a filter. */
   *take(filter: string): Generator<readonly [topic: string, payload: string]> {
+    const root = rootOf(filter);
+    if (!hasWildcards(root) && !this.#roots.has(root)) return;
     for (const topic of hasWildcards(filter) ? this.#topics.keys() : [filter]) {
       if (!topicMatches(filter, topic)) continue;
       const payload = this.#topics.get(topic)?.(topic);
@@ -27,4 +32,8 @@ export class LazyRetained {
       if (payload !== undefined) yield [topic, payload];
     }
   }
+}
+
+function rootOf(topic: string): string {
+  return topic.split("/", 1)[0] as string;
 }

@@ -7,9 +7,10 @@
  */
 
 import { handledElsewhere } from "../../protocols/dropped-errors.ts";
+import { topicMatches } from "../../protocols/topic-filter.ts";
 import type { BrokerRules, Clock, Delivery, Dispose, Logger, Meter } from "../io/seams.ts";
 import { BrokerStore } from "./broker-store.ts";
-import { FilterIndex } from "./filter-index.ts";
+import { FilterIndex, hasWildcards } from "./filter-index.ts";
 import type { Identity } from "./identity.ts";
 import { LazyRetained, type PayloadOf } from "./lazy-retained.ts";
 import { HeldMessages, type Message, type Stamp } from "./message.ts";
@@ -115,6 +116,7 @@ export class Router {
     this.wills = new Wills({ clock, store, publish: (will, who) => this.#publishWill(will, who) });
     this.sessions = new Sessions({
       ...{ store, heldMessages, clock, logger, limits },
+      audienceOf: (topic) => options.rules.audienceOf?.(topic),
       onShared: (entries) => this.#share(entries),
       onEnded: ({ clientId }) => this.wills.ended(clientId),
       onSubscribed: (filter, change) => this.relay?.subscribed(filter, change),
@@ -231,8 +233,16 @@ export class Router {
     return true;
   }
 
-  /** Returns the retained messages for a new subscription. */
-  retainedFor(filter: string): Message[] {
+  /** Returns the retained messages for a new subscription. With a limited client's tags, it looks only at its topics. */
+  retainedFor(filter: string, tags?: readonly string[]): Message[] {
+    const allowed = tags && hasWildcards(filter) ? this.#options.rules.retainedFilters?.(tags) : undefined;
+    if (allowed === undefined) return this.#retainedUnder(filter);
+    return allowed
+      .flatMap((one) => this.#retainedUnder(one))
+      .filter(({ topic }) => topicMatches(filter, topic));
+  }
+
+  #retainedUnder(filter: string): Message[] {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [topic, text] of this.#lazy.take(filter)) {
       const payload = Buffer.from(text);

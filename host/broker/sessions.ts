@@ -1,11 +1,13 @@
 /** All sessions, their subscriptions, and how they begin and end (MQTT, 3.1.2.4 and 4.1). */
 import type { Clock, Logger } from "../io/seams.ts";
 import type { BrokerStore } from "./broker-store.ts";
-import { FilterIndex, parseFilter } from "./filter-index.ts";
+import { parseFilter } from "./filter-index.ts";
+import type { Identity } from "./identity.ts";
 import type { HeldMessages } from "./message.ts";
 import type { SubscriptionRequest } from "./packets.ts";
 import { type Entry, Session, type SessionLimits, ShareGroup, type Subscription } from "./session.ts";
-import { type Route, routeOf } from "./subscription.ts";
+import type { Route } from "./subscription.ts";
+import { type AudienceOf, SubscriptionIndex } from "./subscription-index.ts";
 
 export interface SessionsOptions {
   readonly store: BrokerStore;
@@ -13,6 +15,7 @@ export interface SessionsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly limits: SessionLimits & { readonly sessionsMax: number };
+  readonly audienceOf: AudienceOf;
   /** Shared messages that a client leaves behind. */
   readonly onShared: (entries: readonly Entry[]) => void;
   /** The session is over, and with it the wait for its will [MQTT-3.1.2-8]. */
@@ -23,7 +26,7 @@ export interface SessionsOptions {
 export class Sessions {
   readonly #options: SessionsOptions;
   readonly #byClient = new Map<string, Session>();
-  readonly #subscriptions = new FilterIndex<Subscription, Route>(routeOf);
+  readonly #subscriptions: SubscriptionIndex;
   readonly #groups = new Map<string, ShareGroup>();
   /** Sessions without a connection, the longest first. */
   readonly #away = new Set<Session>();
@@ -31,6 +34,7 @@ export class Sessions {
 
   constructor(options: SessionsOptions) {
     this.#options = options;
+    this.#subscriptions = new SubscriptionIndex(options.audienceOf);
   }
 
   get count(): number {
@@ -49,7 +53,19 @@ export class Sessions {
     return this.#away;
   }
   route(topic: string): Route {
-    return this.#subscriptions.match(topic);
+    return this.#subscriptions.route(topic);
+  }
+
+  /** A restored session has no identity until its client is back, and only then are its tags known. */
+  identify(session: Session, who: Identity): void {
+    // A change of the index makes it forget the routes of all topics.
+    const moved =
+      JSON.stringify(session.identity?.tags) === JSON.stringify(who.tags)
+        ? []
+        : [...session.subscriptions.values()];
+    for (const subscription of moved) this.#subscriptions.delete(subscription);
+    session.identity = who;
+    for (const subscription of moved) this.#subscriptions.add(subscription);
   }
 
   /** Takes up the client's session or begins another [MQTT-3.1.2-4], [MQTT-3.1.2-5]. */
@@ -125,7 +141,7 @@ export class Sessions {
     const subscription = { session, text, filter, group, qos, noLocal, retainAsPublished, identifier };
     group?.add(subscription);
     session.subscriptions.set(text, subscription);
-    this.#subscriptions.add(filter, subscription);
+    this.#subscriptions.add(subscription);
     this.#subscriptionCount += 1;
     this.#options.onSubscribed(text, 1);
     if (session.isStored) this.#options.store.subscribed(subscription);
@@ -171,8 +187,8 @@ export class Sessions {
   }
 
   #remove(subscription: Subscription): void {
-    const { filter, group } = subscription;
-    this.#subscriptions.delete(filter, subscription);
+    const { group } = subscription;
+    this.#subscriptions.delete(subscription);
     this.#subscriptionCount -= 1;
     this.#options.onSubscribed(subscription.text, -1);
     group?.delete(subscription);

@@ -383,6 +383,13 @@ export interface BrokerRules<P> {
    * client ids of its own, and no shared subscriptions. It has no will either, which could outlast its rights.
    */
   tagsOf?(principal: P): readonly string[] | undefined;
+  /**
+   * Returns the tags of which a limited client needs one to get this topic now, or undefined if any may get it. The
+   * broker looks at no other limited client, and still asks receive() about these.
+   */
+  audienceOf?(topic: string): readonly string[] | undefined;
+  /** Returns filters that cover the retained messages that a limited client may get now. No topic matches two. */
+  retainedFilters?(tags: readonly string[]): readonly string[];
 }
 
 /** A packet of an outgoing exactly-once (QoS 2) flow, kept until the flow is complete. */

@@ -3,6 +3,7 @@
  * moment, so nothing here may be kept for later.
  */
 import { TardigradeError } from "../../protocols/error.ts";
+import type { TaggedDevices } from "./device-index.ts";
 
 export interface Visible {
   /** The tags of the log-in. They are undefined if it is not limited, and then every check passes. */
@@ -11,8 +12,6 @@ export interface Visible {
   /** Returns whether one of the caller's devices has this tag, which need not be a tag of the log-in. */
   hasTag(tag: string): boolean;
 }
-
-export type TaggedDevices = ReadonlyMap<string, { readonly tags?: readonly string[] | undefined }>;
 
 export const EVERYTHING: Visible = {
   tags: undefined,
@@ -26,8 +25,15 @@ export function visibleTo(tags: readonly string[] | undefined, devices: TaggedDe
   return {
     tags,
     has,
-    hasTag: (tag) => [...devices].some(([id, device]) => device.tags?.includes(tag) && has(id)),
+    hasTag: (tag) => devices.ids(tags).some((id) => devices.get(id)?.tags?.includes(tag)),
   };
+}
+
+/** Returns the sorted ids of the caller's devices, or of those among them that have `tag`. Removed ones count. */
+export function visibleIds(devices: TaggedDevices, visible: Visible, tag?: string): readonly string[] {
+  if (tag === undefined) return devices.ids(visible.tags);
+  if (visible.tags === undefined) return devices.ids([tag]);
+  return devices.ids(visible.tags).filter((id) => devices.get(id)?.tags?.includes(tag));
 }
 
 /** Throws DEVICE_UNKNOWN, in the same words whether the device is somebody else's or does not exist. */

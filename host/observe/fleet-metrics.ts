@@ -20,10 +20,11 @@ export function observeFleet(
   const { meter } = metrics;
   const countsOf = (devices: readonly DeviceSummary[]) =>
     new Map(devices.map(({ id, counts }) => [id, { ...counts }]));
-  let before = countsOf(service.devices());
-  return metrics.onScrape(() => {
-    const all = service.devices();
-    const served = all.filter(({ servedBy }) => servedBy === undefined);
+  let before = countsOf(service.devices({ withoutMetrics: true }));
+  const choice = { withoutMetrics: options.readings.length === 0 };
+  const sampleAll = (): void => {
+    const all = service.devices(choice);
+    const served = all.filter(isServed);
     const groups = groupsOf(served);
     // By what each device has added: a sum of totals would jump when one joins a group.
     const countByGroup = (name: string, count: keyof DeviceSummary["counts"]): void => {
@@ -57,9 +58,13 @@ export function observeFleet(
     gaugeByGroup("group_outbox_max_ratio", (devices) => highest(devices, "outboxShare"));
     gaugeByGroup("group_signal_min_dbm", weakestSignal);
     sampleValues(metrics, served.filter(isOnline), options);
-  });
+  };
+  return metrics.onScrape(sampleAll, (taker, visible) =>
+    sampleValues(taker, service.devices(choice, visible).filter(isServed).filter(isOnline), options),
+  );
 }
 
+const isServed = ({ servedBy }: DeviceSummary): boolean => servedBy === undefined;
 const isOnline = ({ state }: DeviceSummary): boolean => state === "online";
 
 function groupsOf(devices: DeviceSummary[]): ReadonlyMap<string, readonly DeviceSummary[]> {

@@ -15,7 +15,9 @@ import type { Core } from "../core/core.ts";
 import type { ProcessProbe } from "../io/machine/process-probe.ts";
 import type { MetricKind, MetricRow } from "../io/metric-rows.ts";
 import type { Clock, Dispose, Meter } from "../io/seams.ts";
+import type { Visible } from "../model/visible.ts";
 import { LatencyWindow } from "./latency-window.ts";
+import { limitedText } from "./limited-metrics.ts";
 import { METRICS, OTHER, problemOfRow, shortName } from "./metric-table.ts";
 
 export const SERIES_MAX = 512;
@@ -51,8 +53,8 @@ export interface Metrics {
   readonly meter: Meter;
   /** A scrape, as data. */
   families(): Promise<readonly MetricFamily[]>;
-  /** Prometheus text format 0.0.4. */
-  metricsText(): Promise<string>;
+  /** Prometheus text format 0.0.4. A caller that is limited to tags gets only the series of its devices. */
+  metricsText(visible?: Visible): Promise<string>;
   readonly contentType: string;
   /** Registers the source of a summary's series at each scrape; the first SERIES_MAX of them count. */
   summary(name: string, samples: () => readonly SummarySample[]): Dispose;
@@ -60,9 +62,16 @@ export interface Metrics {
   replaceGauge(name: string, series: readonly Cell[], seriesMax?: number): void;
   /** The same for a counter whose totals are kept elsewhere. The caller limits the number of series. */
   replaceCounter(name: string, series: readonly Cell[]): void;
-  /** Runs before each scrape, to set gauges of what is asked for and not told. */
-  onScrape(sample: () => void): Dispose;
+  /**
+   * Runs `sample` before each scrape, to set gauges of what is asked for and not told. The scrape of a caller that is
+   * limited to tags runs only `sampleVisible`.
+   */
+  onScrape(sample: () => void, sampleVisible?: VisibleSampler): Dispose;
 }
+
+export type SeriesTaker = Pick<Metrics, "replaceGauge" | "replaceCounter">;
+/** What it gives to `taker` counts only for this one scrape. */
+type VisibleSampler = (taker: SeriesTaker, visible: Visible) => void;
 
 interface Cell {
   readonly labels: Record<string, string>;
@@ -107,7 +116,7 @@ export function createMetrics(
     : METRICS;
   for (const row of [...table, ...(options.rows ?? [])])
     register(registry, instruments, { row, window: windowOf(row) });
-  const samplers = new Set<() => void>();
+  const samplers = new Map<() => void, VisibleSampler | undefined>();
   const refuse = (): void => addTo(find(instruments, REFUSED, "counter"), undefined, 1, refuse);
 
   const meter: Meter = {
@@ -126,18 +135,32 @@ export function createMetrics(
   if (clock !== undefined)
     for (const name of ["process_start_time_seconds", "tardigrade_process_start_time_seconds"])
       meter.gauge(name, clock.wallMs() / 1000);
-  if (probe !== undefined) samplers.add(() => sampleProcess(meter, instruments, probe));
+  if (probe !== undefined) samplers.set(() => sampleProcess(meter, instruments, probe), undefined);
 
   const sampled = (): Registry => {
-    for (const sample of samplers) sample();
+    for (const sample of samplers.keys()) sample();
     sampleLatencies(instruments);
     return registry;
+  };
+
+  const ofDevices = [...new Set(instruments.values())].filter(({ row }) => row.labels.includes("device"));
+  const textFor = async (visible: Visible): Promise<string> => {
+    const taken = new Map<Instrument | undefined, readonly Cell[]>();
+    const take: SeriesTaker["replaceGauge"] = (name, series, seriesMax) =>
+      void taken.set(instruments.get(name), series.slice(0, seriesMax));
+    for (const sample of samplers.values()) sample?.({ replaceGauge: take, replaceCounter: take }, visible);
+    const families = ofDevices.map((instrument) => {
+      const { row, cells, histogram } = instrument;
+      const values = taken.get(instrument) ?? [...cells.values()];
+      return histogram?.get() ?? { name: row.name, help: row.help, type: row.kind, values };
+    });
+    return limitedText(await Promise.all(families), visible);
   };
 
   return {
     meter,
     contentType: registry.contentType,
-    metricsText: () => sampled().metrics(),
+    metricsText: (visible) => (visible?.tags === undefined ? sampled().metrics() : textFor(visible)),
     families: async () => (await sampled().getMetricsAsJSON()) as unknown as MetricFamily[],
     summary: (name, samples) => {
       const instrument = find(instruments, name, "summary");
@@ -157,8 +180,8 @@ export function createMetrics(
       cells.clear();
       for (const cell of series) cells.set(keyOf(row, cell.labels), cell);
     },
-    onScrape: (sample) => {
-      samplers.add(sample);
+    onScrape: (sample, sampleVisible) => {
+      samplers.set(sample, sampleVisible);
       return () => samplers.delete(sample);
     },
   };

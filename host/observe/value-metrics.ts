@@ -1,6 +1,6 @@
 /** The readings and states that `prometheus.readings` lists, and the names of their devices. */
 import type { DeviceSummary } from "../model/service/devices.ts";
-import type { Metrics } from "./metrics.ts";
+import type { SeriesTaker } from "./metrics.ts";
 
 export interface ReadingsOptions {
   /** DEVICE/NAME, with * for any characters. */
@@ -11,7 +11,7 @@ export interface ReadingsOptions {
 
 /** `devices` are those that this gateway serves and that are online. */
 export function sampleValues(
-  metrics: Metrics,
+  metrics: SeriesTaker,
   devices: readonly DeviceSummary[],
   { readings, readingsMax, site = "" }: ReadingsOptions,
 ): void {

@@ -24,6 +24,8 @@ const REFRESH_MS = 5000;
 /** Events of so long are painted together: a large fleet sends thousands a second. */
 const GATHER_MS = 300;
 const RETRY_MS = 2000;
+/** The devices are read without the event stream if that has not opened by then, as behind a proxy that buffers. */
+const STREAM_WAIT_MS = 1500;
 /** Part of the log that is read at the start, so that the lists are not empty. */
 const REPLAY_BYTES = 200_000;
 /** Readings that are applied again after a list of devices that may be older. Later ones are not kept. */
@@ -154,7 +156,7 @@ class Store {
     this.open().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
   }
 
-  /** Loads the session, then the whole state, then follows events. */
+  /** Loads the session and the state, and opens the event stream. The devices are read once that is open. */
   async open(): Promise<void> {
     this.#closeStream();
     try {
@@ -162,7 +164,8 @@ class Store {
       // Somebody with more rights may have used this tab before.
       if (this.isLimited)
         Object.assign(this.model, { info: undefined, health: undefined, site: undefined, errors: [] });
-      await this.#refresh();
+      if (!this.isLoaded) this.model.devices.clear();
+      await this.#state();
       this.#listen();
     } catch (error) {
       if (!(error instanceof ApiError && error.code === "UNAUTHORIZED")) this.#lose();
@@ -315,8 +318,12 @@ class Store {
     this.model.countFrom = end;
     this.#closeStream();
     const query = this.isLimited ? "" : `?from=${Math.max(0, end - REPLAY_BYTES)}`;
+    const stopWaiting = after(STREAM_WAIT_MS, () => {
+      if (this.session !== undefined) this.#devices().catch(ignoring(OUTAGES, "UNAUTHORIZED"));
+    });
     this.#closeStream = openStream(`api/events${query}`, {
       open: () => {
+        stopWaiting();
         const back = this.connection === "lost";
         this.#set("live");
         if (back) this.loadAgain();

@@ -75,7 +75,7 @@ export const OPERATIONS = [
         : listQuiet({
             alerts: alertsFor(service, visible),
             silences: silencesFor(service, visible),
-            devices: service.devices({ withoutMetrics: true }).filter(({ id }) => visible.has(id)),
+            devices: service.devices({ withoutMetrics: true }, visible),
           }),
   }),
   operation({

@@ -25,7 +25,9 @@ const ENDED_KEPT_MS = 600_000;
 
 export interface SilenceParts extends Pick<GatewayHost, "clock" | "random"> {
   readonly queries: {
-    devices(): readonly Pick<DeviceSummary, "id" | "tags" | "place">[];
+    devices(choice: {
+      readonly withoutMetrics: true;
+    }): readonly Pick<DeviceSummary, "id" | "tags" | "place">[];
     alerts(): readonly { readonly id: string }[];
   };
   /** A fleet server has sites, and alerts of its own. */
@@ -105,7 +107,7 @@ export class Silences {
   /** A misspelt name would silence nothing, and an unknown key everything. */
   #checked(match: AlertMatch): AlertMatch {
     const { queries, fleet } = this.#host;
-    const devices = queries.devices();
+    const devices = queries.devices({ withoutMetrics: true });
     const known: Readonly<Record<string, (text: string) => string>> = {
       alert: (text) =>
         among(

@@ -38,7 +38,7 @@ const REMARK = named("by", "comment");
 
 const THROWING: Methods = {
   commandGroup: [1, COMMAND],
-  devices: [0, named("withoutMetrics")],
+  devices: [0, named("tag", "after", "limit", "withoutMetrics")],
   events: [1, named("from")],
   history: [0, HISTORY],
   historyPage: [0, HISTORY],

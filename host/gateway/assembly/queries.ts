@@ -11,6 +11,7 @@ import { knownDevice } from "../../model/known-device.ts";
 import { type HistoryCheck, LongReads } from "../../model/long-reads.ts";
 import { storedNameOf } from "../../model/metric-names.ts";
 import type {
+  DeviceChoice,
   DeviceNotes,
   DeviceService,
   DeviceSummary,
@@ -23,8 +24,9 @@ import type {
 import type { Health } from "../../model/service/health.ts";
 import type { MachineResources } from "../../model/service/machine.ts";
 import type { GatewayInfo, GatewayService, HealthView } from "../../model/service/service.ts";
-import { changedTags } from "../../model/tags.ts";
+import { changedTags, tagOf } from "../../model/tags.ts";
 import { changedLabels } from "../../model/value-labels.ts";
+import { EVERYTHING, type Visible, visibleIds } from "../../model/visible.ts";
 import { circularMean } from "../../store/history/angles.ts";
 import { TIME_MS_MAX } from "../../store/history/history.ts";
 import { STREAM_OF } from "../../store/history/streams.ts";
@@ -73,7 +75,7 @@ export class Queries {
     this.own = {
       info: () => this.#info(),
       health: () => this.#health(),
-      devices: ({ withoutMetrics = false } = {}) => this.#devices(withoutMetrics),
+      devices: (choice = {}, visible = EVERYTHING) => this.#devices(choice, visible),
       device: (id) => this.#device(id),
       history: (query) => this.own.historyPage(query).points,
       historyPage: (query) => this.#ifChecked(() => finish(this.#historyPage(query))),
@@ -208,10 +210,15 @@ export class Queries {
     return { live: !failed, ready: !failed && !full, state, checks };
   }
 
-  #devices(withoutMetrics: boolean): readonly DeviceSummary[] {
-    return [...this.#parts.projection.rows.keys()]
-      .sort()
-      .flatMap((id) => this.#device(id, withoutMetrics) ?? []);
+  #devices(choice: DeviceChoice, visible: Visible): readonly DeviceSummary[] {
+    const { tag, after = "", limit = Number.POSITIVE_INFINITY, withoutMetrics } = choice;
+    const devices: DeviceSummary[] = [];
+    for (const id of visibleIds(this.#parts.projection.rows, visible, tag === undefined ? tag : tagOf(tag))) {
+      if (devices.length >= limit) break;
+      const device = id > after ? this.#device(id, withoutMetrics) : undefined;
+      if (device !== undefined) devices.push(device);
+    }
+    return devices;
   }
 
   #device(id: string, withoutMetrics = false): DeviceSummary | undefined {

@@ -6,11 +6,12 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { limitError } from "../../access/principal.ts";
 import type { Clock, Random } from "../../io/seams.ts";
+import { DeviceIndex, type TaggedDevices } from "../../model/device-index.ts";
 import { mayHaveTwoNames, storedNameOf } from "../../model/metric-names.ts";
 import type { Callable, Origin } from "../../model/operations/call.ts";
 import type { GroupOutcome } from "../../model/service/groups.ts";
 import type { GatewayService } from "../../model/service/service.ts";
-import { requireVisible, type TaggedDevices, type Visible, visibleTo } from "../../model/visible.ts";
+import { requireVisible, type Visible, visibleTo } from "../../model/visible.ts";
 import type { OwnershipGate } from "../data/storing/ownership-gate.ts";
 import { ASKED_MAX, type Neighbours, newId, WAY_MS } from "./neighbours.ts";
 
@@ -65,7 +66,7 @@ export class Dispatcher {
   }
 
   visibleTo(tags: Caller["tags"]): Visible {
-    return visibleTo(tags, this.#parts.devices ?? new Map());
+    return visibleTo(tags, this.#parts.devices ?? new DeviceIndex());
   }
 
   /** Carries out the operation on this node. Returns its output or a promise of it, or throws its error. */

@@ -205,9 +205,21 @@ export interface FirmwareHistogramView extends HistogramView {
   readonly devices: number;
 }
 
-export interface DeviceService {
+/** Which devices a list has. The others cost nothing. */
+export interface DeviceChoice {
+  /** Lists only the devices that have this tag. */
+  readonly tag?: string | undefined;
+  /** Lists only the devices whose id sorts after this one. */
+  readonly after?: string | undefined;
+  /** The list has at most this many devices. */
+  readonly limit?: number | undefined;
   /** Listing the metrics is most of the work, so a caller that needs none can leave them out. */
-  devices(options?: { readonly withoutMetrics?: boolean }): readonly DeviceSummary[];
+  readonly withoutMetrics?: boolean;
+}
+
+export interface DeviceService {
+  /** Returns the devices, sorted by id. */
+  devices(choice?: DeviceChoice, visible?: Visible): readonly DeviceSummary[];
   /** Returns a device, or undefined if it is unknown. */
   device(id: string): DeviceSummary | undefined;
   /**

@@ -52,8 +52,9 @@ import {
 } from "../../access/principal.ts";
 import { ADMIN_VERBS, READING_VERBS, roleForVerb } from "../../gateway/assembly/operation-table.ts";
 import type { BrokerRules } from "../../io/seams.ts";
-import { type TaggedDevices, visibleTo } from "../../model/visible.ts";
-import { limitedTopics } from "./limited-topics.ts";
+import { DeviceIndex, type TaggedDevices } from "../../model/device-index.ts";
+import { visibleTo } from "../../model/visible.ts";
+import { limitedFilters, limitedTopics } from "./limited-topics.ts";
 
 type PublishDecision = "take" | "route" | ErrorCode;
 
@@ -77,7 +78,7 @@ interface RuleOptions {
 export function topicRules(
   site: string,
   controlFilters: readonly string[] = [],
-  { namedTopics = () => [], devices = () => [], tagged = () => new Map() }: RuleOptions = {},
+  { namedTopics = () => [], devices = () => [], tagged = () => new DeviceIndex() }: RuleOptions = {},
 ): BrokerRules<Principal> {
   const isCommand = commandTopics(controlFilters);
   const root = `${TOPIC_ROOT}/`;
@@ -131,10 +132,11 @@ export function topicRules(
           filterCovers(own, named.topic),
         )
       : !named.isCommand || !devices().some(({ topics }) => matchesOne(topics, named.topic));
-  const isListed = limitedTopics(site);
+  const audienceOf = limitedTopics(site, tagged);
   const limitedHears = (client: BrokerClient, topic: string, to: string | undefined): boolean => {
     const tags = tagsOf(client.principal);
-    if (!topic.startsWith(response)) return to === undefined && isListed(topic, visibleTo(tags, tagged()));
+    if (!topic.startsWith(response))
+      return to === undefined && (audienceOf(topic)?.some((tag) => tags?.includes(tag)) ?? true);
     return to === recipientOf(nameOf(client.principal), tags) && hears(client, topic, undefined);
   };
   const limitedPublish = (client: BrokerClient, topic: string): PublishDecision => {
@@ -191,6 +193,8 @@ export function topicRules(
       return isSharedDevice(client) ? sharedDeviceReads(client, topic) : hears(client, topic, to);
     },
     tagsOf,
+    audienceOf: (topic) => (topic.startsWith(response) ? undefined : audienceOf(topic)),
+    retainedFilters: (tags) => limitedFilters(site, tags, tagged()),
     name: nameOf,
   };
 }

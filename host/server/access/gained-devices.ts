@@ -4,7 +4,7 @@
  */
 import { topicMatches } from "../../../protocols/topic-filter.ts";
 import type { Router } from "../../broker/router.ts";
-import type { TaggedDevices } from "../../model/visible.ts";
+import type { TaggedDevices } from "../../model/device-index.ts";
 import { deviceFilters } from "./limited-topics.ts";
 
 /** Returns a function to be called regularly. It sends what the clients have gained since its last call. */

@@ -4,7 +4,7 @@
  * or the tag that the topic names, or about no device.
  */
 import { topicMatches } from "../../../protocols/topic-filter.ts";
-import type { Visible } from "../../model/visible.ts";
+import type { TaggedDevices } from "../../model/device-index.ts";
 
 const DEVICE = "{device}";
 const TAG = "{tag}";
@@ -23,25 +23,42 @@ export const LIMITED_TOPICS: readonly string[] = [
   "apps/{device}/#",
 ];
 
-/** Returns the check of whether a log-in may get a topic. */
-export function limitedTopics(site: string): (topic: string, visible: Visible) => boolean {
+/** Returns the tags of which a log-in needs one to get a topic, or undefined if every log-in may get it. */
+export type Audience = (topic: string) => readonly string[] | undefined;
+
+const NOBODY: readonly string[] = [];
+
+export function limitedTopics(site: string, tagged: () => TaggedDevices): Audience {
   const rows = LIMITED_TOPICS.map((pattern) => ({
     filter: pattern.replace("{site}", site).replace(DEVICE, "+").replace(TAG, "+"),
     deviceAt: pattern.split("/").indexOf(DEVICE),
     tagAt: pattern.split("/").indexOf(TAG),
   }));
-  return (topic, { has, tags = [] }) =>
-    rows.some(
-      ({ filter, deviceAt, tagAt }) =>
-        topicMatches(filter, topic) &&
-        (deviceAt < 0 || has(topic.split("/")[deviceAt] ?? "")) &&
-        (tagAt < 0 || tags.includes(topic.split("/")[tagAt] ?? "")),
-    );
+  return (topic) => {
+    // No topic matches two rows.
+    const row = rows.find(({ filter }) => topicMatches(filter, topic));
+    if (row === undefined) return NOBODY;
+    if (row.deviceAt >= 0) return tagged().get(topic.split("/")[row.deviceAt] ?? "")?.tags ?? NOBODY;
+    return row.tagAt < 0 ? undefined : [topic.split("/")[row.tagAt] ?? ""];
+  };
 }
 
 /** Returns the filters of one device's topics. */
 export function deviceFilters(site: string, device: string): string[] {
-  return LIMITED_TOPICS.filter((pattern) => pattern.includes(DEVICE)).map((pattern) =>
-    pattern.replace("{site}", site).replace(DEVICE, device),
-  );
+  return filtersWith(site, DEVICE, [device]);
+}
+
+/** Returns the filters of all listed topics that a log-in with these tags may get now. */
+export function limitedFilters(site: string, tags: readonly string[], devices: TaggedDevices): string[] {
+  const common = patternsAt(site).filter((pattern) => !pattern.includes(DEVICE) && !pattern.includes(TAG));
+  return [...common, ...filtersWith(site, TAG, tags), ...filtersWith(site, DEVICE, devices.ids(tags))];
+}
+
+function filtersWith(site: string, placeholder: string, names: readonly string[]): string[] {
+  const patterns = patternsAt(site).filter((pattern) => pattern.includes(placeholder));
+  return names.flatMap((name) => patterns.map((pattern) => pattern.replace(placeholder, name)));
+}
+
+function patternsAt(site: string): string[] {
+  return LIMITED_TOPICS.map((pattern) => pattern.replace("{site}", site));
 }

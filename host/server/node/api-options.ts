@@ -11,7 +11,7 @@ export function apiOptions(node: OpenNode): Omit<ApiOptions, "port"> {
     service: gateway,
     operations: gateway.operations,
     meter: metrics.meter,
-    metrics: () => metrics.metricsText(),
+    metrics: metrics.metricsText,
     clock,
     logger,
   };

@@ -12,9 +12,10 @@ import { readCoreBytes } from "../../core/core-bytes.ts";
 import { openGateway } from "../../gateway/assembly/gateway.ts";
 import type { Gateway } from "../../gateway/assembly/options.ts";
 import { DEFAULT_THRESHOLDS } from "../../gateway/data/errors/error-monitor.ts";
-import type { Feature } from "../../gateway/feature-api/feature.ts";
+import type { Feature, GatewayHost } from "../../gateway/feature-api/feature.ts";
 import { watchRules } from "../../gateway/services/rule-checks/rule-watch.ts";
 import type { Broker, Clock } from "../../io/seams.ts";
+import { DeviceIndex } from "../../model/device-index.ts";
 import { createLogger, type LeveledLogger } from "../../observe/logger.ts";
 import { createMetrics, type Metrics } from "../../observe/metrics.ts";
 import { memoryState } from "../../store/memory-state.ts";
@@ -95,7 +96,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   const { access, certificates, token } = await openCredentials(config, base);
   const shared = await siteAccess(config, parts, closers);
   const refused = new RefusedClients(base.clock, logger);
-  let devices: DeviceRows = new Map();
+  let devices: GatewayHost["projection"]["rows"] = new DeviceIndex();
   const broker = await openBroker(config, {
     ...parts,
     ...access,

@@ -19,7 +19,7 @@ import { onBeat } from "../../io/beat.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
-import type { TaggedDevices } from "../../model/visible.ts";
+import type { TaggedDevices } from "../../model/device-index.ts";
 import { topicRules } from "../access/acl.ts";
 import { gainedDevices } from "../access/gained-devices.ts";
 import type { RefusedAttempt, RefusedClients } from "../access/refused-clients.ts";

@@ -34,6 +34,7 @@ function open() {
     heldMessages,
     clock: new FakeClock(),
     logger: quietLogger,
+    audienceOf: () => undefined,
     onShared,
     onEnded,
     onSubscribed,

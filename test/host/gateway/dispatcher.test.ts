@@ -1,7 +1,9 @@
 /** A node checks a limited caller before it passes a request to the device's owner, which does not know the limit. */
+
 import { expect, test, vi } from "vitest";
 import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
 import { Dispatcher } from "../../../host/gateway/feature-api/dispatcher.ts";
+import { DeviceIndex } from "../../../host/model/device-index.ts";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 
@@ -12,10 +14,7 @@ async function run(operation: (typeof OPERATIONS)[number], device: string) {
   const dispatcher = new Dispatcher({
     service: { device: () => undefined },
     clock: new SimulatedClock(),
-    devices: new Map([
-      ["mine", { tags: ["shop"] }],
-      ["theirs", { tags: ["farm"] }],
-    ]),
+    devices: new DeviceIndex().set("mine", { tags: ["shop"] }).set("theirs", { tags: ["farm"] }),
     site: {
       ownership: { servedBy: () => "second", state: () => ({ gateway: "first" }) },
       neighbours: { exchange },

@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { DeviceIndex } from "../../../host/model/device-index.ts";
+import { EVERYTHING, visibleTo } from "../../../host/model/visible.ts";
 import { observeFleet } from "../../../host/observe/fleet-metrics.ts";
 import { createMetrics } from "../../../host/observe/metrics.ts";
 
@@ -73,4 +75,26 @@ test("states have series, except for free text, and a device's name is a series 
     'tardigrade_state{device="a",state="mode",choice="off"} 1',
     'tardigrade_device_info{device="a",name="Ice cream",place="",site="shop"} 1',
   ]);
+});
+
+test("a limited scrape has the lines of its devices from the whole one, and builds no other device", async () => {
+  const [counts, own] = [
+    { readings: 0, errors: 0, dropped: 0 },
+    [{ name: "t", unit: "", value: 7, kind: "counter" }],
+  ];
+  const all = ["a", "b"].map((id) => ({ id, state: "online", counts, metrics: own, label: `"${id}"` }));
+  const built: string[] = [];
+  const devices = (_choice: unknown, visible = EVERYTHING) =>
+    all.filter(({ id }) => visible.has(id) && built.push(id)) as never;
+  const metrics = createMetrics();
+  observeFleet(metrics, { devices }, { readings: ["*"], readingsMax: 9 });
+  for (const device of ["a", "b"]) metrics.meter.count("serial_opens", { device });
+  const whole = await metrics.metricsText();
+  built.length = 0;
+  const textFor = (tag: string) =>
+    metrics.metricsText(visibleTo([tag], new DeviceIndex().set("a", { tags: ["own"] })));
+  const limited = await textFor("own");
+  expect(limited.match(/^\w.*/gm)).toEqual(whole.match(/^.*device="a".*/gm));
+  expect(limited.match(/^#.*/gm)?.filter((line) => whole.includes(line))).toHaveLength(8);
+  expect([built, await textFor("other")]).toEqual([["a"], ""]);
 });

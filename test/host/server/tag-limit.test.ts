@@ -375,6 +375,19 @@ test("a subscriber gets the retained topics of a device that becomes the custome
   );
 });
 
+test("a list follows a change of tags at once, and is cut by tag and cursor", async () => {
+  const list = async (token: string, query = "") => {
+    const { devices, next } = JSON.parse(
+      String((await site.http(token, "GET", `/api/devices${query}`)).bytes),
+    );
+    return [...devices.map(({ id }: { id: string }) => id), next];
+  };
+  expect(await list(site.tokens.own)).toEqual(["new-1", "own-1", "own-2", undefined]);
+  expect(await list(site.tokens.own, "?tag=globex")).toEqual([undefined]);
+  expect(await list(site.tokens.admin, "?tag=own&after=new-1&limit=1")).toEqual(["own-1", "own-1"]);
+  expect(site.gateway.devices({ tag: "own", after: "new-1", limit: 1 })).toMatchObject([{ id: "own-1" }]);
+});
+
 test("a customer can log in with the command line, which then lists their devices", async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   vi.stubEnv("TARDIGRADE_LOGIN", join(scratch, "login.json"));

@@ -87,7 +87,7 @@ describe("the store", () => {
       ["live", "All is well", 0, ["a", "b"]],
     );
     expect(streams.map(({ url }) => url)).toEqual(["http://gateway.test/api/events?from=100000"]);
-    expect([reads("api/info").length, reads("api/devices?").length, reads("boxes")]).toEqual([1, 2, []]);
+    expect([reads("api/info").length, reads("api/devices?").length, reads("boxes")]).toEqual([1, 1, []]);
     await emit("readings", reading("a", 1));
     await emit("readings", { ...reading("a", 1), offset: 299_999 });
     await pass(SECOND);
@@ -96,6 +96,16 @@ describe("the store", () => {
     expect(store.model.rates.get("a")).toBe(0.5);
     serve({ "api/info": { shared: {} }, "api/site/boxes": { boxes: [] } });
     expect([await isReadEvery(3 * SECOND, "api/info"), store.model.site]).toEqual([true, { boxes: [] }]);
+  });
+
+  test("reads the devices without the stream only if that does not open", async () => {
+    const store = await started();
+    reads();
+    await pass(2 * SECOND);
+    expect(reads("api/devices")).toEqual([]);
+    await store.open();
+    await pass(2 * SECOND);
+    expect(reads("api/devices?")).toHaveLength(1);
   });
 
   test("paints the events of 300 ms together, and reads the alerts once after news of one", async () => {

@@ -175,7 +175,7 @@ export function fakeService(): FakeService {
       take();
       devices.delete(id);
     },
-    devices: () => [...devices.values()],
+    devices: (_choice, visible) => [...devices.values()].filter(({ id }) => visible?.has(id) ?? true),
     device: (id) => devices.get(id),
     readStateHistory: async (query) => service.stateHistory(query),
     readHistory: async (query) => service.historyPage(query),

@@ -154,7 +154,8 @@ const TYPES = [
   "openReceipts",
   "description",
 ] as const;
-const MESSAGE_TYPE = 1;
+export const MESSAGE_TYPE = 1;
+export const CLOCK_TYPE = TYPES.indexOf("clock");
 export const DEVICE_TYPE = TYPES.indexOf("device");
 /** Records of the broker's journal (carried-journal.ts). Every other reader takes the type for unknown. */
 export const CARRIED_TYPE = 255;

@@ -18,8 +18,10 @@ import { writeGap, writeHello } from "./hello-bytes.ts";
 import {
   AFTER_HOLE,
   CARRIED_TYPE,
+  CLOCK_TYPE,
   DEVICE_TYPE,
   fixedBytes,
+  MESSAGE_TYPE,
   type RecordBody,
   readBody,
   tailOf,
@@ -127,6 +129,18 @@ export function deviceOf(record: Uint8Array): string {
   return decoder.decode(record.subarray(at, at + (record[2] ?? 0)));
 }
 
+export function isOfKnownVersion(record: Uint8Array): boolean {
+  return record[0] === RECORD_VERSION || record[0] === COPY_VERSION || isCompact(record);
+}
+
+export function isMessage(record: Uint8Array): boolean {
+  return record[1] === MESSAGE_TYPE;
+}
+
+export function isOfClock(record: Uint8Array): boolean {
+  return record[1] === CLOCK_TYPE;
+}
+
 export function isOwnIntroduction(record: Uint8Array): boolean {
   return record[0] === RECORD_VERSION && record[1] === DEVICE_TYPE;
 }
@@ -188,7 +202,7 @@ export function restamp(record: Uint8Array, stamp: bigint): void {
  * content does not.
  */
 export function decodeRecord(bytes: Uint8Array): LogRecord {
-  if (bytes[0] !== RECORD_VERSION && bytes[0] !== COPY_VERSION && !isCompact(bytes)) {
+  if (!isOfKnownVersion(bytes)) {
     throw new TardigradeError(
       "FORMAT_VERSION",
       `A log record has version ${bytes[0]}, but this program reads only versions ${RECORD_VERSION} to ${COMPACT_COPY_VERSION}. Start the version of Tardigrade that wrote it.`,

@@ -7,6 +7,7 @@
  */
 
 import type { Clock } from "../../../io/seams.ts";
+import { DeviceIndex } from "../../../model/device-index.ts";
 import type { AlertView } from "../../../model/service/service.ts";
 import { CheckpointedState } from "../../../store/checkpointed-state.ts";
 import type { History } from "../../../store/history/history.ts";
@@ -89,7 +90,7 @@ export class DerivedState {
   readonly state: CheckpointedState;
   readonly recent: RecentReadings;
   readonly interpreter: Interpreter;
-  readonly rows = new Map<string, DeviceRow>();
+  readonly rows = new DeviceIndex<DeviceRow>();
   readonly histograms = new Histograms();
   readonly restarts = new RestartRecords();
   readonly clocks = new SiteClocks();
@@ -129,15 +130,15 @@ export class DerivedState {
     this.interpreter = new Interpreter(this.state, () => options.log?.start ?? 0);
   }
 
-  /** Reads the last checkpoint. Throws STATE_CORRUPT. */
-  load(): void {
+  /** Reads the last checkpoint. A reader that saves nothing may take only some devices. Throws STATE_CORRUPT. */
+  load(only?: Iterable<string>): void {
     const { state } = this;
     try {
       this.applied = Number(decodeJson(state.get(APPLIED_KEY)) ?? -1);
       this.clocks.load(state);
       this.interpreter.moves.load();
       this.alerts = (decodeJson(state.get(ALERTS_KEY)) ?? []) as AlertView[];
-      for (const row of this.#savedRows.load(state).values()) {
+      for (const row of this.#savedRows.load(state, only).values()) {
         this.rows.set(row.id, row);
         this.#duplicatesBefore.set(row.id, row.counts.duplicates);
       }
@@ -425,7 +426,10 @@ export class DerivedState {
       this.rows.set(device, row);
     }
     if (isRoutine) this.#savedRows.beforeChange(row);
-    else this.#savedRows.beforeRevision(row);
+    else {
+      this.#savedRows.beforeRevision(row);
+      this.rows.mayChange(device);
+    }
     touched.add(row);
     return row;
   }

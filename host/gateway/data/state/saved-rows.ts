@@ -58,12 +58,20 @@ export class SavedRows {
     this.#inFull = inFull;
   }
 
-  load(state: StateReader): Map<string, DeviceRow> {
+  /** Loads the rows of all devices, or only of these. */
+  load(state: StateReader, only?: Iterable<string>): Map<string, DeviceRow> {
     const rows = new Map<string, DeviceRow>();
-    const updates = new Map(state.range({ from: UPDATE_PREFIX, to: UPDATE_END }));
+    const entries = (from: string, to: string) =>
+      only === undefined
+        ? state.range({ from, to })
+        : [...only].flatMap((id) => {
+            const value = state.get(from + id);
+            return value === undefined ? [] : [[from + id, value] as const];
+          });
+    const updates = new Map(entries(UPDATE_PREFIX, UPDATE_END));
     const areCurrent = decodeJson(state.get(UPDATED_KEY)) === appliedEnd(state);
     this.#models.load(state);
-    for (const [, value] of state.range({ from: DEVICE_PREFIX, to: DEVICE_END })) {
+    for (const [, value] of entries(DEVICE_PREFIX, DEVICE_END)) {
       const saved = this.#models.decode(value);
       const update = decodeJson(updates.get(UPDATE_PREFIX + saved.id)) as RowUpdate | undefined;
       const row = upgradeRow(update !== undefined && areCurrent ? withUpdate(saved, update) : saved);

@@ -13,7 +13,7 @@ import {
   Word,
 } from "../../../model/operations/schema-parts.ts";
 import { Device, DevicePatch, Devices } from "../../../model/schemas/devices.ts";
-import type { DeviceNotes, DeviceSummary } from "../../../model/service/devices.ts";
+import type { DeviceChoice, DeviceNotes, DeviceSummary } from "../../../model/service/devices.ts";
 import { tagOf } from "../../../model/tags.ts";
 import { deviceFor, type Visible } from "../../../model/visible.ts";
 import { HISTORY_OPERATIONS } from "./history-operations.ts";
@@ -54,8 +54,9 @@ export const OPERATIONS = [
       response: Devices,
       toResponse: (devices: readonly DeviceSummary[], _input, page) => pageOf(devices, page),
     },
-    handle: (_input, { service, visible }) =>
-      service.devices().flatMap((one) => (visible.has(one.id) ? deviceFor(visible, one) : [])),
+    // Only HTTP adds the fields of a page to the input. One further device shows whether another page follows.
+    handle: ({ tag, after, limit = Number.POSITIVE_INFINITY }: DeviceChoice, { service, visible }) =>
+      service.devices({ tag, after, limit: limit + 1 }, visible).map((one) => deviceFor(visible, one)),
   }),
   operation({
     summary: "Returns one device",
@@ -111,6 +112,7 @@ function allowedNotes(notes: DeviceNotes, { tags }: Visible): DeviceNotes {
   throw limitError("Changing a device's label, place or tags", tags);
 }
 
+/** A fleet server gives it all devices of a site, because an uplink's request has no pages. */
 function pageOf(
   devices: readonly DeviceSummary[],
   { limit, after, tag }: { readonly limit: number; readonly after?: string; readonly tag?: string },

@@ -65,7 +65,7 @@ export const fleetGeneration = declareFeature({
 
 /** A limited caller gets what its charts need: the limits on its devices, without expressions and advice. */
 function thresholdsFor(service: GatewayService, visible: Visible): object[] {
-  const own = service.devices({ withoutMetrics: true }).filter(({ id }) => visible.has(id));
+  const own = service.devices({ withoutMetrics: true }, visible);
   return service
     .rules()
     .rules.filter((rule) => (rule.above ?? rule.below) !== undefined)

@@ -13,7 +13,7 @@ import type { GroupOutcome, GroupRun, GroupService } from "../../../model/servic
 import type { GatewayService } from "../../../model/service/service.ts";
 import type { DesiredOptions, ShadowView } from "../../../model/service/shadows.ts";
 import { tagOf } from "../../../model/tags.ts";
-import { EVERYTHING, requireVisible, type Visible } from "../../../model/visible.ts";
+import { EVERYTHING, requireVisible, type Visible, visibleIds } from "../../../model/visible.ts";
 import { timeoutOf } from "../../control/commands/timeouts.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { Neighbours, newId, type Question } from "../../feature-api/neighbours.ts";
@@ -175,10 +175,13 @@ export function devicesWith(
   tag: string,
   visible = EVERYTHING,
 ): readonly string[] {
-  const rows = [...projection.rows.values()].filter(({ id, isRemoved }) => !isRemoved && visible.has(id));
-  const ids = rows.filter(({ tags }) => tags?.includes(tag)).map(({ id }) => id);
-  if (ids.length > 0) return ids.sort();
-  const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))].sort().slice(0, TAGS_TOLD);
+  const present = (only?: string) =>
+    visibleIds(projection.rows, visible, only).filter((id) => !projection.rows.get(id)?.isRemoved);
+  const ids = present(tag);
+  if (ids.length > 0) return ids;
+  const known = [...new Set(present().flatMap((id) => projection.rows.get(id)?.tags ?? []))]
+    .sort()
+    .slice(0, TAGS_TOLD);
   const advice =
     known.length === 0
       ? `To tag devices, run: tardi device tag ${tag} greenhouse-01`

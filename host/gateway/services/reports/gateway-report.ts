@@ -12,7 +12,7 @@ import {
   type ReportSeries,
 } from "../../../model/service/reports.ts";
 import { isGroup, tagOf } from "../../../model/tags.ts";
-import { EVERYTHING } from "../../../model/visible.ts";
+import { EVERYTHING, visibleIds } from "../../../model/visible.ts";
 import { SummaryReader } from "../../../store/history/summaries.ts";
 import { absencesIn } from "../../data/state/absence-history.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
@@ -29,12 +29,9 @@ export function* gatewayReport(
   const { target, after = "" } = query;
   const tag = target !== undefined && isGroup(target) ? tagOf(target) : undefined;
   const [firstId = ""] = after.split(" ");
-  const rows = [...host.projection.rows.values()]
-    .filter(
-      ({ id, tags }) => id >= firstId && (tag === undefined ? id === (target ?? id) : tags?.includes(tag)),
-    )
-    .filter(({ id }) => visible.has(id))
-    .sort((a, b) => (a.id < b.id ? -1 : 1));
+  const isOne = target !== undefined && tag === undefined;
+  const ids = isOne ? [target].filter(visible.has) : visibleIds(host.projection.rows, visible, tag);
+  const rows = ids.filter((id) => id >= firstId).flatMap((id) => host.projection.rows.get(id) ?? []);
   const wanted = query.metric === undefined ? undefined : [query.metric, ...query.metric.split(",")];
   const subjects: ReportSubject[] = [];
   let count = 0;

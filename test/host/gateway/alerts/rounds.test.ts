@@ -1,10 +1,13 @@
 /** A look visits the devices that may need it, and the quiet ones in turns. */
+
 import { expect, test } from "vitest";
 import { Rounds, TURNS } from "../../../../host/gateway/alerts/watches/rounds.ts";
 import type { DeviceRow } from "../../../../host/gateway/data/state/device-row.ts";
+import { DeviceIndex } from "../../../../host/model/device-index.ts";
 
 function fleetOf(count: number) {
-  const rows = new Map(Array.from({ length: count }, (_, at) => [`d${at}`, { id: `d${at}` } as DeviceRow]));
+  const rows = new DeviceIndex<DeviceRow>();
+  for (let at = 0; at < count; at += 1) rows.set(`d${at}`, { id: `d${at}` } as DeviceRow);
   const offline = new Set<string>();
   const rounds = new Rounds({
     projection: { rows },
