@@ -7,7 +7,8 @@ import { becomeSmall } from "../server/process/restart-in-place.ts";
 const problem = nodeProblem(process.versions.node);
 if (problem === "") {
   // A process that begins again loads nothing twice.
-  if (process.argv[2] === "gateway" && process.argv[3] === "run") becomeSmall();
+  const [command, action] = process.argv.slice(2);
+  if (command === "export" || (command === "gateway" && action === "run")) becomeSmall();
   obeySignalsAsFirstProcess();
   import("./main.ts").then((main) => main.run());
 } else {

@@ -5,34 +5,27 @@ import { rm, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
-import type { DeviceRow } from "../../gateway/data/state/device-row.ts";
-import { isGroup, tagOf } from "../../model/tags.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
 import { historyDamaged } from "../../store/history/damage.ts";
 import { TIME_MS_MAX } from "../../store/history/history.ts";
-import { type Series, SeriesFinder } from "../../store/history/series.ts";
 import { DATABASE } from "../../store/lmdb-state.ts";
 import { counted, type Progress } from "../../terminal/output.ts";
 import { isStateWhole } from "../data/checked-lmdb.ts";
 import { guardReading } from "../data/state-database.ts";
 import { EXPORT_THREADS_MAX } from "./export-limits.ts";
 import type * as tasks from "./export-tasks.ts";
-import { chooseSeries, pagesOf } from "./history-pages.ts";
-import { openReadOnlyState, readBesideGateway } from "./read-only-state.ts";
-import { allStates, statePages } from "./state-export.ts";
-import { readUnsavedHistory } from "./unsaved-history.ts";
-import { withUnsaved } from "./with-unsaved.ts";
+import { findSeries, type SeriesChoice } from "./find-series.ts";
+import { pagesOf } from "./history-pages.ts";
+import { openReadOnlyState } from "./read-only-state.ts";
+import { statePages } from "./state-export.ts";
 
-export interface HistoryExport extends Omit<tasks.ExportJob, "path" | "unsaved"> {
-  readonly data: string;
+export interface HistoryExport
+  extends Omit<tasks.ExportJob, "path" | "unsaved">,
+    Omit<SeriesChoice, "range"> {
   /** Adds this tag, and each metric's unit, to the line protocol. */
   readonly site?: string;
   /** Adds the column or field time_estimated to raw readings. */
   readonly markEstimates?: boolean;
-  /** Exports the changes of all states, or of the named ones, instead of readings. */
-  readonly states?: true | readonly string[];
-  readonly device?: readonly string[];
-  readonly metric?: readonly string[];
   /** The default is one for each CPU core. */
   readonly threads?: number;
 }
@@ -59,21 +52,7 @@ export async function exportHistory(
   const state = await openReadOnlyState(path);
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
   const mustBeUndisturbed = guardReading(path);
-  const { rows: devices, ...unsaved } = await readBesideGateway(state, () =>
-    readUnsavedHistory(options.data, state),
-  );
-  const reader = withUnsaved(state, unsaved);
-  const finder = new SeriesFinder({ needed: range });
-  const all =
-    states === undefined ? await readBesideGateway(state, () => finder.find(reader())) : allStates(devices);
-  const wanted = {
-    ...options,
-    ...(options.device && { device: options.device.flatMap((name) => idsOf(name, all, devices)) }),
-  };
-  const chosen =
-    states === undefined
-      ? chooseSeries(all, wanted, { states: allStates(devices) })
-      : chooseSeries(all, { ...wanted, ...(states !== true && { metric: states }) }, { noun: "state" });
+  const { chosen, devices, unsaved, reader } = await findSeries(state, { ...options, range });
   const queries = chosen.map((series) => {
     const row = site === undefined ? undefined : devices.get(series.device);
     const estimated = markEstimates ? (devices.get(series.device)?.estimated ?? []) : undefined;
@@ -85,7 +64,11 @@ export async function exportHistory(
     if (states === undefined) yield TEXT_FORMATS[format].header(resolution, markEstimates);
     const pages =
       states === undefined
-        ? pagesOf(queries, { path, unsaved, resolution, format, timeZone: options.timeZone }, threads)
+        ? pagesOf(
+            queries,
+            { path, unsaved, resolution, format, timeZone: options.timeZone },
+            { threads, saved: state, reader },
+          )
         : statePages(queries, { devices, reader }, format);
     for await (const page of pages) {
       rows += page.rows;
@@ -105,12 +88,4 @@ export async function exportHistory(
   });
   line?.clear();
   return { series: queries.length, rows };
-}
-
-/** Turns `tag:NAME` into the devices with that tag that have one of the series. Throws REQUEST_INVALID. */
-function idsOf(name: string, series: readonly Series[], devices: ReadonlyMap<string, DeviceRow>): string[] {
-  if (!isGroup(name)) return [name];
-  const ids = series.map(({ device }) => device).filter((id) => devices.get(id)?.tags?.includes(tagOf(name)));
-  if (ids.length > 0) return [...new Set(ids)];
-  throw requestError(`No device with history has the tag "${tagOf(name)}".`);
 }

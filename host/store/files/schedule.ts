@@ -1,8 +1,8 @@
 /** Decides when a period's file is written, and when it is deleted. */
 import { readBatches } from "../history/batches.ts";
 import { Corrections } from "../history/clocks.ts";
-import { allFiles, fileOf, keysOf, type PeriodFile, periodOf, sizeOf, spanOf } from "../history/periods.ts";
-import { endOf, fullPrefix, HOUR_MS, keptMsOf, type Resolution, STREAMS } from "../history/streams.ts";
+import { allFiles, fileOf, type PeriodFile, periodsIn, sizeOf, spanOf } from "../history/periods.ts";
+import { HOUR_MS, keptMsOf, type Resolution } from "../history/streams.ts";
 import type { StateReader } from "../state-store.ts";
 
 /** Late readings wait for each other, so that they cause about 150 MB of writing a day for a period. */
@@ -38,15 +38,4 @@ export function expiredFiles(
     const { stream, toMs } = spanOf(period);
     return clocks.every((clock) => toMs + corrections.of(clock) <= nowMs - keptMsOf(stream, retentionMs));
   });
-}
-
-function* periodsIn(database: StateReader): Generator<string> {
-  for (const prefix of STREAMS.map(fullPrefix))
-    for (let from = prefix; ;) {
-      const [first] = database.range({ from, to: endOf(prefix), limit: 1 });
-      const period = first && periodOf(first[0]);
-      if (period === undefined) break;
-      yield period;
-      from = keysOf(period).to;
-    }
 }

@@ -8,7 +8,7 @@
  */
 
 import type { StateReader } from "../state-store.ts";
-import { endOf, placeOf, ROOT, type Span, type Stream } from "./streams.ts";
+import { endOf, fullPrefix, placeOf, ROOT, type Span, STREAMS, type Stream } from "./streams.ts";
 
 export const FILE_PREFIX = "history-file/";
 export const PERIOD_LENGTH = 8;
@@ -27,6 +27,7 @@ export interface PeriodFile {
 export type FileId = Pick<PeriodFile, "period" | "generation">;
 
 const decoder = new TextDecoder();
+let named: { readonly period?: string; readonly stem?: string } = {};
 
 /** Returns undefined unless the key is that of a full chunk. */
 export function periodOf(key: string): string | undefined {
@@ -57,6 +58,18 @@ export function allFiles(reader: StateReader): PeriodFile[] {
   );
 }
 
+/** Yields the periods of which the database itself has chunks. */
+export function* periodsIn(database: StateReader): Generator<string> {
+  for (const prefix of STREAMS.map(fullPrefix))
+    for (let from = prefix; ;) {
+      const [first] = database.range({ from, to: endOf(prefix), limit: 1, withoutFiles: true });
+      const period = first && periodOf(first[0]);
+      if (period === undefined) break;
+      yield period;
+      from = keysOf(period).to;
+    }
+}
+
 export function decodeFile(bytes: Uint8Array): PeriodFile {
   return JSON.parse(decoder.decode(bytes)) as PeriodFile;
 }
@@ -66,7 +79,10 @@ export function sizeOf(file: PeriodFile | undefined): number {
 }
 
 export function nameOf({ period, generation }: FileId): string {
-  return `${dayOf(spanOf(period).fromMs)}.${period.replace("/", "")}.${generation}`;
+  // A query reads several blocks of a file in a row, and writing a date is slow.
+  if (named.period !== period)
+    named = { period, stem: `${dayOf(spanOf(period).fromMs)}.${period.replace("/", "")}` };
+  return `${named.stem}.${generation}`;
 }
 
 /** Returns undefined for any other name than that of a period's file. */

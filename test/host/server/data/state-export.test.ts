@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { codeOf } from "../../../../host/gateway/data/state/state-codes.ts";
 import { exportHistory } from "../../../../host/server/export/export.ts";
-import { chooseSeries } from "../../../../host/server/export/history-pages.ts";
+import { chooseSeries } from "../../../../host/server/export/find-series.ts";
 import { allStates, statePages } from "../../../../host/server/export/state-export.ts";
 import { History } from "../../../../host/store/history/history.ts";
 import { seriesOfState } from "../../../../host/store/history/streams.ts";
