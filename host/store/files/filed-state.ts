@@ -15,6 +15,7 @@ import {
   decodeFile,
   FILE_PREFIX,
   fileOf,
+  keysOf,
   PERIOD_LENGTH,
   periodOf,
   sizeOf,
@@ -150,6 +151,13 @@ export class FiledState implements StateStore {
   }
 
   *#filed(database: StateReader, { from, to }: RangeOptions): Generator<Entry> {
+    const period = periodOf(from);
+    // A query asks for one series in one period, and a look-up costs much less than a search.
+    if (period !== undefined && from.startsWith(keysOf(period).from) && to <= keysOf(period).to) {
+      const file = fileOf(database, period);
+      if (file !== undefined) yield* this.#files.entries(file, { from, to });
+      return;
+    }
     const periods = {
       from: FILE_PREFIX + (from <= ROOT ? "" : from.slice(ROOT.length, ROOT.length + PERIOD_LENGTH)),
       to: to >= END ? endOf(FILE_PREFIX) : FILE_PREFIX + to.slice(ROOT.length),

@@ -1,4 +1,5 @@
 /** Reads a series from the top down: its hours, the minutes of an hour, and the readings of a minute. */
+import { firstIndex } from "../../core/first-index.ts";
 import type { StateReader } from "../state-store.ts";
 import { type History, type RawPoint, type Resolution, TIME_MS_MAX } from "./history.ts";
 import { readKeyReadings } from "./key-readings.ts";
@@ -39,8 +40,8 @@ type Finer = "raw" | "minute";
 
 /** An hour with more readings than this is read minute by minute. */
 const HOUR_READINGS_MAX = 4000;
-/** How far a reader that goes forwards reads ahead. */
-const AHEAD = { readings: 1000, ms: 12 * 3_600_000 };
+/** How far a reader that goes forwards reads ahead. Sparse readings are read for longer than `ms`. */
+const AHEAD = { readings: 1000, ms: 12 * 3_600_000, msMax: 32 * DAY_MS };
 
 /** Each call reads little and holds nothing of the store, so the history may change between two calls. */
 export class SummaryReader {
@@ -108,7 +109,7 @@ export class SummaryReader {
         const page =
           held && held.fromMs <= fromMs && held.toMs >= toMs ? held : this.#readAhead(finer, whole);
         pages[finer] = page;
-        return page.parts.filter((part) => part.fromMs >= fromMs && part.fromMs < toMs);
+        return page.parts.slice(indexFrom(page.parts, fromMs), indexFrom(page.parts, toMs));
       };
       if (resolution !== "hour") return this.#completeParts(whole, "raw", read);
       const readings = count <= HOUR_READINGS_MAX ? this.#completeParts(whole, "raw", read) : undefined;
@@ -129,7 +130,9 @@ export class SummaryReader {
   }
 
   #readAhead(finer: Finer, whole: Whole): Page {
-    const span = { fromMs: whole.fromMs, toMs: whole.fromMs + AHEAD.ms };
+    const { fromMs } = whole;
+    const pageMs = finer === "raw" ? Math.floor(AHEAD.readings / whole.count) * (whole.toMs - fromMs) : 0;
+    const span = { fromMs, toMs: fromMs + Math.min(Math.max(pageMs, AHEAD.ms), AHEAD.msMax) };
     if (finer === "minute") return { ...span, parts: this.#rollups(finer, span) };
     const limit = Math.max(whole.count, AHEAD.readings);
     const { points, nextMs = span.toMs } = this.#history.raw(this.#state, {
@@ -189,6 +192,11 @@ export function summaryOfReading({ timeMs, value }: RawPoint): Summary {
     last: value,
     lastMs: timeMs,
   };
+}
+
+/** Returns the index of the first part that begins at this time or later. */
+function indexFrom(parts: readonly Summary[], timeMs: number): number {
+  return firstIndex(parts, ({ fromMs }) => fromMs >= timeMs);
 }
 
 function finiteOf(points: readonly RawPoint[]): Summary[] {

@@ -2,6 +2,8 @@
  * Calculates a meter's consumption. The increases come from its whole history, and each point in time divides
  * them in one way. So a period has the same amount in every query, and periods add up.
  */
+
+import { firstIndex } from "../../../core/first-index.ts";
 import { listInSteps, mapInSteps, type Steps } from "../../../core/steps.ts";
 import { nameOfZone } from "../../../core/time-zone.ts";
 import {
@@ -17,7 +19,7 @@ import { type Summaries, SummaryReader } from "../../../store/history/summaries.
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { increasesOf } from "./increases.ts";
 import { type MeterFacts, MeterHistory } from "./meter-history.ts";
-import { firstIndex, type Increase } from "./pace.ts";
+import type { Increase } from "./pace.ts";
 import { eachPeriod, startOf } from "./periods.ts";
 import { samplesOf } from "./samples.ts";
 

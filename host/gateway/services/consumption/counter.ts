@@ -8,11 +8,12 @@
  * The true readings between two spikes look like a dip, and those between two dips like a spike. So where
  * both fit, the shorter one is taken. If that was wrong, the next fall leaves out the whole stretch.
  */
+
+import { firstIndex } from "../../../core/first-index.ts";
 import { STEP_ITEMS, type Steps } from "../../../core/steps.ts";
 import {
   DAY_MS,
   FAR_OFF,
-  firstIndex,
   HOUR_MS,
   type Increase,
   increaseBetween,

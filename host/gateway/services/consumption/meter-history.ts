@@ -3,10 +3,12 @@
  * runs smoothly. Otherwise the hour's minutes are read, and in the same way a minute's readings. No query has
  * a say in that, so every query sees the same readings. Where those have expired, the key readings stand in.
  */
+
+import { firstIndex } from "../../../core/first-index.ts";
 import { listInSteps, STEP_ITEMS, type Steps, waitFor } from "../../../core/steps.ts";
 import type { Correction } from "../../../model/service/consumption.ts";
 import type { Parts, Summaries, Summary } from "../../../store/history/summaries.ts";
-import { firstIndex, medianOf, type Sample } from "./pace.ts";
+import { medianOf, type Sample } from "./pace.ts";
 
 /** The roll-ups that are opened for jitter, and for larger faults. The newest come first. */
 const OPENED_MAX = { jitter: 600, fault: 2000 };

@@ -6,6 +6,7 @@ export const DAY_MS = 24 * HOUR_MS;
 /** A step of this many times the usual amount is unlikely, and one of the second factor is far off. */
 export const UNLIKELY = 8;
 export const FAR_OFF = 100;
+const SELECTION_ROUNDS_MAX = 24;
 
 export interface Sample {
   readonly timeMs: number;
@@ -76,21 +77,34 @@ export class Pace {
 }
 
 /** Returns the lower median, or infinity for no numbers. */
-export function medianOf(numbers: readonly number[]): number {
-  return Float64Array.from(numbers).sort()[(numbers.length - 1) >> 1] ?? Number.POSITIVE_INFINITY;
+export function medianOf(numbers: ArrayLike<number>): number {
+  const all = new Float64Array(numbers);
+  const middle = (all.length - 1) >> 1;
+  // This is Hoare's selection. It cannot place NaN, and its worst case is slow, so a sort finishes the work.
+  let [low, high] = [0, all.length - 1];
+  for (
+    let rounds = all.includes(Number.NaN) ? 0 : SELECTION_ROUNDS_MAX;
+    rounds > 0 && low < high;
+    rounds -= 1
+  ) {
+    const pivot = all[middle] as number;
+    let left = low;
+    let right = high;
+    while (left <= right) {
+      while ((all[left] as number) < pivot) left += 1;
+      while ((all[right] as number) > pivot) right -= 1;
+      if (left > right) break;
+      const swapped = all[left] as number;
+      all[left++] = all[right] as number;
+      all[right--] = swapped;
+    }
+    if (right < middle) low = left;
+    if (left > middle) high = right;
+  }
+  if (low < high) all.subarray(low, high + 1).sort();
+  return all[middle] ?? Number.POSITIVE_INFINITY;
 }
 
 export function increaseBetween(from: Sample, end: Sample): Increase {
   return { fromMs: from.timeMs, toMs: end.timeMs, amount: end.value - from.value, end };
-}
-
-/** Returns the index of the first item that has reached something, in a list that is sorted by that. */
-export function firstIndex<Item>(items: readonly Item[], hasReached: (item: Item) => boolean): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (hasReached(items[middle] as Item)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

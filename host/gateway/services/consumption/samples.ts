@@ -2,10 +2,12 @@
  * Turns the parts of a meter's history into readings, with the device's resets and the operators'
  * corrections. A roll-up's lowest, highest and last values stand in for its readings.
  */
+
+import { firstIndex } from "../../../core/first-index.ts";
 import { STEP_ITEMS, type Steps } from "../../../core/steps.ts";
 import type { Summary } from "../../../store/history/summaries.ts";
 import { firstMsOf, lastOf, type MeterFacts, RESET_SLACK_MS } from "./meter-history.ts";
-import { firstIndex, HOUR_MS, type Sample } from "./pace.ts";
+import { HOUR_MS, type Sample } from "./pace.ts";
 
 /** An hour with fewer than this share of a neighbour's readings has had an outage. */
 const SPARSE_SHARE = 0.8;

@@ -3,6 +3,8 @@
  * between them is a gap. A roll-up is opened only where its own figures cannot give the answer. If its parts
  * have expired, the period is marked as estimated.
  */
+
+import { firstIndex } from "../../../core/first-index.ts";
 import { finish, mapInSteps, STEP_ITEMS, type Steps, waitFor } from "../../../core/steps.ts";
 import type { Absence } from "../../../model/absence.ts";
 import { longestPauseMs } from "../../../model/gaps.ts";
@@ -10,7 +12,7 @@ import type { Period } from "../../../model/service/consumption.ts";
 import { GAP_MINUTES_MAX, type Limits } from "../../../model/service/reports.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { Summaries, Summary } from "../../../store/history/summaries.ts";
-import { DAY_MS, firstIndex } from "../consumption/pace.ts";
+import { DAY_MS } from "../consumption/pace.ts";
 import { gapMinutesOf, LEARNED_MS, usualIntervalMs } from "./usual-interval.ts";
 
 const MINUTE_MS = 60_000;
@@ -125,6 +127,8 @@ class Walk {
   #last = 0;
   #lastMs = Number.NEGATIVE_INFINITY;
   #at = 0;
+  /** How many summaries were added since the last pause. */
+  #sinceStep = 0;
 
   constructor(reader: Summaries, hours: readonly Summary[], days: readonly Day[], options: FigureOptions) {
     this.#reader = reader;
@@ -141,10 +145,17 @@ class Walk {
     for (let at = 0; at < summaries.length; at += 1) {
       const summary = summaries[at] as Summary;
       const needsParts = summary.count > 1 && this.#needsParts(summary);
-      const parts = needsParts ? yield* waitFor(this.#reader.partsOf(summary)) : undefined;
+      const found = needsParts ? this.#reader.partsOf(summary) : undefined;
+      const parts = found instanceof Promise ? yield* waitFor(found) : found;
       if (parts === undefined) this.#add(summary, needsParts);
+      // A generator of their own would cost more than a few single readings do.
+      else if (parts.length <= STEP_ITEMS && parts.every(isSingle))
+        for (const part of parts) this.#add(part, false);
       else yield* this.addAll(parts);
-      if (at % STEP_ITEMS === 0) yield;
+      this.#sinceStep += 1 + (parts?.length ?? 0);
+      if (this.#sinceStep < STEP_ITEMS) continue;
+      this.#sinceStep = 0;
+      yield;
     }
   }
 
@@ -152,7 +163,10 @@ class Walk {
     if (this.#lastMs === Number.NEGATIVE_INFINITY && timeMs < this.#beganMs + HOUR_MS) return;
     const isBeyond = this.#last > this.#above || this.#last < this.#below;
     let counted: Figures | undefined;
-    this.#spread(Math.max(this.#lastMs, this.#beganMs), timeMs, (day, ms) => {
+    const fromMs = Math.max(this.#lastMs, this.#beganMs);
+    for (let at = this.#indexAt(fromMs); this.#reaches(at, fromMs, timeMs); at += 1) {
+      const day = this.#days[at] as Day;
+      const ms = this.#msOf(day, fromMs, timeMs);
       const { period } = day;
       if (!this.#isGapUntil(timeMs, day)) cover(period, ms, this.#last, Number(isBeyond));
       else {
@@ -160,7 +174,7 @@ class Walk {
         period.gapMs += ms;
         counted = period;
       }
-    });
+    }
   }
 
   #isGapUntil(timeMs: number, { pauseMsMax, absentPauseMsMax }: Day): boolean {
@@ -205,10 +219,11 @@ class Walk {
       shareAbove(this.#above, min, sum / count, max) + shareAbove(-this.#below, -max, -sum / count, -min);
     const mean = area === undefined ? (sum - last) / (count - 1) : area / (lastMs - firstMs);
     this.pauseUntil(firstMs);
-    this.#spread(firstMs, lastMs, ({ period }, ms) => {
-      cover(period, ms, mean, Math.min(share, 1));
-      period.isEstimated ||= isEstimated;
-    });
+    for (let at = this.#indexAt(firstMs); this.#reaches(at, firstMs, lastMs); at += 1) {
+      const day = this.#days[at] as Day;
+      cover(day.period, this.#msOf(day, firstMs, lastMs), mean, Math.min(share, 1));
+      day.period.isEstimated ||= isEstimated;
+    }
   }
 
   /** Uses the days of UTC, because the time may be outside the report's days. */
@@ -230,14 +245,19 @@ class Walk {
     return day && day.fromMs <= timeMs ? day : undefined;
   }
 
-  #spread(fromMs: number, untilMs: number, take: (day: Day, ms: number) => void): void {
+  /** Returns whether a span of time, up to now, reaches the day with this index. */
+  #reaches(at: number, fromMs: number, untilMs: number): boolean {
     const toMs = Math.min(untilMs, this.#nowMs);
-    for (let at = this.#indexAt(fromMs); toMs > fromMs; at += 1) {
-      const day = this.#days[at];
-      if (day === undefined || day.fromMs >= toMs) return;
-      take(day, Math.min(toMs, day.toMs) - Math.max(fromMs, day.fromMs));
-    }
+    return toMs > fromMs && (this.#days[at]?.fromMs ?? toMs) < toMs;
   }
+
+  #msOf(day: Day, fromMs: number, untilMs: number): number {
+    return Math.min(untilMs, this.#nowMs, day.toMs) - Math.max(fromMs, day.fromMs);
+  }
+}
+
+function isSingle({ count }: Summary): boolean {
+  return count === 1;
 }
 
 function cover(period: Figures, ms: number, value: number, shareBeyond: number): void {

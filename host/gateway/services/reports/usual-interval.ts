@@ -3,10 +3,11 @@
  * range of a report has no say, and a probe that begins to fail is measured against its good days.
  */
 
+import { firstIndex } from "../../../core/first-index.ts";
 import { longestPauseMs } from "../../../model/gaps.ts";
 import { GAP_MINUTES_MAX } from "../../../model/service/reports.ts";
 import type { Summary } from "../../../store/history/summaries.ts";
-import { DAY_MS, firstIndex, medianOf } from "../consumption/pace.ts";
+import { DAY_MS, medianOf } from "../consumption/pace.ts";
 
 export const LEARNED_MS = 31 * DAY_MS;
 /** A device may report only when its value changes, so a report tolerates this pause unless the device was absent. */
@@ -17,16 +18,18 @@ const TOLERATED_MINUTES = 15;
  * does not make the ordinary pauses look long.
  */
 export function usualIntervalMs(all: readonly Summary[], untilMs: number): number {
-  const hours = all.slice(
-    firstIndex(all, ({ fromMs }) => fromMs >= untilMs - LEARNED_MS),
-    firstIndex(all, ({ toMs }) => toMs > untilMs),
-  );
-  const intervals = hours
-    .slice(1)
-    .map(({ lastMs, count }, at) => (lastMs - (hours[at] as Summary).lastMs) / count);
-  const [first] = hours;
-  if (first && first.count > 1) intervals.push((first.lastMs - first.fromMs) / (first.count - 1));
-  return intervals.length === 0 ? 0 : medianOf(intervals);
+  const from = firstIndex(all, ({ fromMs }) => fromMs >= untilMs - LEARNED_MS);
+  const to = firstIndex(all, ({ toMs }) => toMs > untilMs);
+  const first = all[from];
+  if (first === undefined || to <= from) return 0;
+  const intervals = new Float64Array(to - from);
+  for (let at = from + 1; at < to; at += 1) {
+    const { lastMs, count } = all[at] as Summary;
+    intervals[at - from] = (lastMs - (all[at - 1] as Summary).lastMs) / count;
+  }
+  intervals[0] = (first.lastMs - first.fromMs) / (first.count - 1);
+  const votes = first.count > 1 ? intervals : intervals.subarray(1);
+  return votes.length === 0 ? 0 : medianOf(votes);
 }
 
 /** Returns the longest pause that is no gap while the device is there. */
