@@ -78,6 +78,23 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 3,
     load: async () => (await import("./gateway/reports.ts")).reportsSuite,
   },
+  requests: {
+    about:
+      "what a customer, the dashboard and a small export cost with 500 boards, beside the last release (chromium, time; npm run build first)",
+    rounds: 3,
+    load: async () => (await import("./requests/requests.ts")).requestsSuite(500),
+  },
+  "requests-large": {
+    about: "the same with 5,000 boards",
+    rounds: 3,
+    load: async () => (await import("./requests/requests.ts")).requestsSuite(5000),
+  },
+  year: {
+    about:
+      "what a report and a raw export of a year cost, beside the last release (time; npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./requests/requests.ts")).yearSuite,
+  },
   crashes: {
     about:
       "a gateway's alarm, page and disk while 5,000 boards are in a crash loop (5 minutes; npm run build first)",

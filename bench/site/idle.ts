@@ -2,7 +2,7 @@
  * What a node of a site of three costs while nothing happens. Our site and one of the last release run at the
  * same time, both from their bundles. It reads /proc, so it needs Linux.
  */
-import { existsSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ROOT } from "../support/child.ts";
@@ -66,14 +66,7 @@ export async function idleSuite({ folder, cli, scale, say }: SuiteOptions): Prom
 
 async function percentOfCore({ child }: GatewayProcess, forMs: number): Promise<number> {
   const fromMs = performance.now();
-  const usedMs = cpuMsOf(child.pid);
+  const usedMs = child.cpuMs();
   await sleep(forMs);
-  return (100 * (cpuMsOf(child.pid) - usedMs)) / (performance.now() - fromMs);
-}
-
-/** Adds up all threads of a process. /proc/PID/stat counts in steps of 10 ms, which is too coarse here. */
-function cpuMsOf(pid: number): number {
-  const nanoseconds = (thread: string): number =>
-    Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8"), 10);
-  return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nanoseconds(thread), 0) / 1e6;
+  return (100 * (child.cpuMs() - usedMs)) / (performance.now() - fromMs);
 }

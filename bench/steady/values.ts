@@ -14,9 +14,13 @@ export const METRICS = [
   { name: "linkquality", unit: "lqi", mean: 150, swing: 60, places: 0 },
 ] as const;
 
-/** Returns a slow wave with noise for each metric. The same arguments give the same values. */
-export function valuesOf(device: number, round: number): [metric: string, value: number][] {
-  return METRICS.map(({ name, mean, swing, places }, at) => {
+/** Returns a slow wave with noise for each of the first metrics. The same arguments give the same values. */
+export function valuesOf(
+  device: number,
+  round: number,
+  metrics: number = METRICS.length,
+): [metric: string, value: number][] {
+  return METRICS.slice(0, metrics).map(({ name, mean, swing, places }, at) => {
     const noise = (Math.sin(device * 131 + round * 17 + at) * 43_758) % 1;
     const value = mean + swing * (0.8 * Math.sin(device + at + round / 500) + 0.2 * noise);
     return [name, Math.round(value * 10 ** places) / 10 ** places];

@@ -1,5 +1,6 @@
 /** Processes of a measurement: each side has its own, and they talk in JSON lines. */
 import { type ChildProcess, spawn } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { systemClock } from "../../host/io/clock.ts";
@@ -72,6 +73,14 @@ export class Child {
   /** Zeros when it has ended. */
   usage(): Usage {
     return usageOf(this.#process.pid) ?? { rssBytes: 0, cpuS: 0 };
+  }
+
+  /** Adds up all threads. The figure of usage() counts in steps of 10 ms, which is too coarse for short work. */
+  cpuMs(): number {
+    const tasks = `/proc/${this.pid}/task`;
+    const nanoseconds = (thread: string): number =>
+      Number.parseInt(readFileSync(`${tasks}/${thread}/schedstat`, "utf8"), 10);
+    return readdirSync(tasks).reduce((sum, thread) => sum + nanoseconds(thread), 0) / 1e6;
   }
 
   send(line: Line | string): void {

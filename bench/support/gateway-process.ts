@@ -42,6 +42,8 @@ export interface GatewayProcessOptions {
   /** The port of the gateway's own broker. By default it is a free one. */
   readonly ownBrokerPort?: number;
   readonly httpPort?: number;
+  /** The admin's token for HTTP, without a rate limit, and the password of the shared MQTT log-in, named `SITE`. */
+  readonly secret?: string;
   /** More lines of tardigrade.yaml. */
   readonly config?: readonly string[];
 }
@@ -51,15 +53,17 @@ interface DeviceList {
 }
 
 export async function startGateway(options: GatewayProcessOptions): Promise<GatewayProcess> {
-  const { folder, cli = SOURCE_CLI, nodeArgs = [] } = options;
+  const { folder, cli = SOURCE_CLI, nodeArgs = [], secret } = options;
   const port = options.brokerPort ?? options.ownBrokerPort ?? (await freePort());
   const data = join(folder, "gateway");
   const config = join(folder, "tardigrade.yaml");
   const lines = [`site: ${SITE}`, `data: ${JSON.stringify(data)}`, "mqtt:"];
   if (options.brokerPort === undefined) lines.push(`  port: ${port}`);
   else lines.push("  mode: external", `  url: mqtt://127.0.0.1:${port}`);
+  if (secret !== undefined) lines.push(`  username: ${SITE}`, `  password: ${secret}`);
   lines.push(
     "http:",
+    ...(secret === undefined ? [] : [`  token: ${secret}`, "  requestsPerSecond: 100000"]),
     `  port: ${options.httpPort ?? 0}`,
     "log:",
     "  level: error",
@@ -73,7 +77,8 @@ export async function startGateway(options: GatewayProcessOptions): Promise<Gate
     throw error;
   });
   const clock = systemClock();
-  const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${httpPort}${path}`);
+  const headers = secret === undefined ? {} : { authorization: `Bearer ${secret}` };
+  const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${httpPort}${path}`, { headers });
   const applied = async (): Promise<number> =>
     Number(/^tardigrade_readings_total (\d+)/m.exec(await (await get("/metrics")).text())?.[1] ?? 0);
   return {
