@@ -20,6 +20,7 @@ import { footprintSuite, virtualSuite } from "../../bench/gateway/virtual.ts";
 import { concurrencySuite } from "../../bench/library/concurrency.ts";
 import { coreSuite } from "../../bench/library/core.ts";
 import { lockfreeSuite } from "../../bench/library/lockfree.ts";
+import { requestsSuite, yearSuite } from "../../bench/requests/requests.ts";
 import { catchUpRows } from "../../bench/site/catch-up.ts";
 import { siteFailoverSuite } from "../../bench/site/failover.ts";
 import { QUICK, takeoverRows } from "../../bench/site/takeover.ts";
@@ -99,6 +100,10 @@ describe("suites, small", () => {
 
   long("third-party: all readings of both workloads are stored", async () => {
     expect(await thirdPartySuite(options)).toHaveLength(6);
+  });
+
+  long("requests and year: both versions give the same exports and reports", async () => {
+    expect([...(await requestsSuite(500)(options)), ...(await yearSuite(options))]).toHaveLength(12);
   });
 
   long("page: both fleets are shown", async () => {
