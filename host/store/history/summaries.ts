@@ -1,5 +1,5 @@
 /** Reads a series from the top down: its hours, the minutes of an hour, and the readings of a minute. */
-import { firstIndex } from "../../core/first-index.ts";
+import { firstIndex } from "../../io/first-index.ts";
 import type { StateReader } from "../state-store.ts";
 import { type History, type RawPoint, type Resolution, TIME_MS_MAX } from "./history.ts";
 import { readKeyReadings } from "./key-readings.ts";

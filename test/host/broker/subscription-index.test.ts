@@ -20,7 +20,13 @@ async function site() {
   const receive = vi.spyOn(rules, "receive");
   /** A user's name lists their tags. */
   const authenticate = ({ username = "" }: { readonly username?: string | undefined }) =>
-    ({ kind: "user", name: username, role: "viewer", tags: username.split("-") }) as Principal;
+    ({
+      kind: "user",
+      name: username,
+      role: "viewer",
+      credential: "x",
+      tags: username.split("-"),
+    }) as Principal;
   const broker = await openEmbeddedBroker({
     port: 0,
     rules,

@@ -3,9 +3,9 @@
  * them in one way. So a period has the same amount in every query, and periods add up.
  */
 
-import { firstIndex } from "../../../core/first-index.ts";
 import { listInSteps, mapInSteps, type Steps } from "../../../core/steps.ts";
 import { nameOfZone } from "../../../core/time-zone.ts";
+import { firstIndex } from "../../../io/first-index.ts";
 import {
   type Consumption,
   type ConsumptionPeriod,

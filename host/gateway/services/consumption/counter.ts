@@ -9,8 +9,8 @@
  * both fit, the shorter one is taken. If that was wrong, the next fall leaves out the whole stretch.
  */
 
-import { firstIndex } from "../../../core/first-index.ts";
 import { STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import { firstIndex } from "../../../io/first-index.ts";
 import {
   DAY_MS,
   FAR_OFF,

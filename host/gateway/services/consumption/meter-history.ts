@@ -4,8 +4,8 @@
  * a say in that, so every query sees the same readings. Where those have expired, the key readings stand in.
  */
 
-import { firstIndex } from "../../../core/first-index.ts";
 import { listInSteps, STEP_ITEMS, type Steps, waitFor } from "../../../core/steps.ts";
+import { firstIndex } from "../../../io/first-index.ts";
 import type { Correction } from "../../../model/service/consumption.ts";
 import type { Parts, Summaries, Summary } from "../../../store/history/summaries.ts";
 import { medianOf, type Sample } from "./pace.ts";

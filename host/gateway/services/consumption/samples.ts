@@ -3,8 +3,8 @@
  * corrections. A roll-up's lowest, highest and last values stand in for its readings.
  */
 
-import { firstIndex } from "../../../core/first-index.ts";
 import { STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import { firstIndex } from "../../../io/first-index.ts";
 import type { Summary } from "../../../store/history/summaries.ts";
 import { firstMsOf, lastOf, type MeterFacts, RESET_SLACK_MS } from "./meter-history.ts";
 import { HOUR_MS, type Sample } from "./pace.ts";

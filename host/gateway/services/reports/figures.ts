@@ -4,8 +4,8 @@
  * have expired, the period is marked as estimated.
  */
 
-import { firstIndex } from "../../../core/first-index.ts";
 import { finish, mapInSteps, STEP_ITEMS, type Steps, waitFor } from "../../../core/steps.ts";
+import { firstIndex } from "../../../io/first-index.ts";
 import type { Absence } from "../../../model/absence.ts";
 import { longestPauseMs } from "../../../model/gaps.ts";
 import type { Period } from "../../../model/service/consumption.ts";

@@ -3,7 +3,7 @@
  * range of a report has no say, and a probe that begins to fail is measured against its good days.
  */
 
-import { firstIndex } from "../../../core/first-index.ts";
+import { firstIndex } from "../../../io/first-index.ts";
 import { longestPauseMs } from "../../../model/gaps.ts";
 import { GAP_MINUTES_MAX } from "../../../model/service/reports.ts";
 import type { Summary } from "../../../store/history/summaries.ts";
