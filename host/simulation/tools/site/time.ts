@@ -142,14 +142,16 @@ export class SimulationTime extends SimulatedClock {
 
   #step(): void {
     try {
-      this.#options.check();
-      for (const waiter of this.#waiters) {
-        if (!waiter.condition()) continue;
-        this.#waiters.delete(waiter);
-        this.#eventMs = this.monotonicMs();
-        return waiter.resolve();
-      }
-      while (this.#ring() === "skipped");
+      // A story's condition can depend on the time alone, so it is checked at a skipped turn too.
+      do {
+        this.#options.check();
+        for (const waiter of this.#waiters) {
+          if (!waiter.condition()) continue;
+          this.#waiters.delete(waiter);
+          this.#eventMs = this.monotonicMs();
+          return waiter.resolve();
+        }
+      } while (this.#ring() === "skipped");
     } catch (error) {
       this.fail(error);
     }

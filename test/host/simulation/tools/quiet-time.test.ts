@@ -1,7 +1,8 @@
 /** A simulation skips the routine work for which nothing is due. Nobody may be able to tell that from the results. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { OpenFeatures } from "../../../../host/gateway/assembly/open-features.ts";
 import { SiteSimulation } from "../../../../host/simulation/tools/site/simulation.ts";
 import { timeoutFor } from "../../../support/timeout.ts";
 
@@ -16,11 +17,6 @@ async function play(options: { readonly visitsEachTick: boolean }) {
   const file = join(simulation.folder, "tardigrade.yaml");
   writeFileSync(file, CONFIG);
   const site = await simulation.addSite(file);
-  let events = 0;
-  simulation.always("this is asked after each event", () => {
-    events += 1;
-    return true;
-  });
   if (options.visitsEachTick) simulation.every("5s", () => undefined);
   const sensor = site.addMqttDevice("room");
   const room = { celsius: 20, hasHumidity: true, isOn: true };
@@ -34,9 +30,19 @@ async function play(options: { readonly visitsEachTick: boolean }) {
     if (room.isOn) sensor.publish("zigbee2mqtt/room", values);
   });
   await simulation.pass("40m");
-  events = 0;
+  const tell = vi.spyOn(OpenFeatures.prototype, "tell");
   await simulation.pass("30m");
-  const quietEvents = events;
+  const quietTicks = tell.mock.calls.filter(([hook]) => hook === "tick").length;
+  tell.mockRestore();
+  const lateMs: number[] = [];
+  for (let round = 0; round < 8; round += 1) {
+    const dueMs = simulation.nowMs + 41_000;
+    await simulation.until(() => simulation.nowMs >= dueMs, "2m");
+    lateMs.push(simulation.nowMs - dueMs);
+  }
+  // The gateway's shortest timer has 5 s, and a wait for a time ends at its next turn, skipped or not.
+  expect(Math.max(...lateMs)).toBeLessThanOrEqual(5000);
+  await simulation.pass(600_000 - 8 * 41_000 - lateMs.reduce((sum, ms) => sum + ms));
   for (const fault of [{ celsius: 35 }, { hasHumidity: false }, { isOn: false }]) {
     const well = { ...room };
     Object.assign(room, fault);
@@ -46,10 +52,10 @@ async function play(options: { readonly visitsEachTick: boolean }) {
   }
   site.inject("crash", { for: "6m" });
   await simulation.pass("8m");
-  return { quietEvents, alerts: site.gateway.alerts(), timeline: simulation.timeline };
+  return { quietTicks, alerts: site.gateway.alerts(), timeline: simulation.timeline };
 }
 
-test("a site raises and clears the same alerts at the same times, with less than half of the events", {
+test("a site raises and clears the same alerts at the same times, with less than half of the ticks", {
   timeout: timeoutFor(5, 30_000),
 }, async () => {
   const skipping = await play({ visitsEachTick: false });
@@ -62,5 +68,5 @@ test("a site raises and clears the same alerts at the same times, with less than
   ]);
   expect(skipping.alerts).toEqual(visiting.alerts);
   expect(skipping.timeline).toEqual(visiting.timeline);
-  expect(skipping.quietEvents).toBeLessThan(visiting.quietEvents / 2);
+  expect(skipping.quietTicks).toBeLessThan(visiting.quietTicks / 2);
 });
