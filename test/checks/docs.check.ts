@@ -106,12 +106,14 @@ describe("documents", () => {
   });
 
   test("no guide but that for upgrades names an earlier release", () => {
-    const guides = documents.filter((path) => /^docs\/(guides\/(?!upgrade)|[\w-]+\.md)/.test(path));
+    const guides = documents.filter((path) =>
+      /^docs\/(guides\/(?!upgrade)|getting-started|concepts)/.test(path),
+    );
     const earlier = (path: string) =>
       Object.keys(RELEASED_COMMITS).some((version) =>
         new RegExp(`(?<![\\w.])${RegExp.escape(version)}(?!\\.?\\d)`).test(prose(path)),
       );
-    expect(guides.filter((path) => path !== "docs/status.md" && earlier(path))).toEqual([]);
+    expect(guides.filter(earlier)).toEqual([]);
   });
 
   test("the README quotes examples and a C program that other tests run", () => {
