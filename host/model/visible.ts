@@ -31,9 +31,10 @@ export function visibleTo(tags: readonly string[] | undefined, devices: TaggedDe
 
 /** Returns the sorted ids of the caller's devices, or of those among them that have `tag`. Removed ones count. */
 export function visibleIds(devices: TaggedDevices, visible: Visible, tag?: string): readonly string[] {
-  if (tag === undefined) return devices.ids(visible.tags);
-  if (visible.tags === undefined) return devices.ids([tag]);
-  return devices.ids(visible.tags).filter((id) => devices.get(id)?.tags?.includes(tag));
+  if (visible.tags === undefined) return devices.ids(tag === undefined ? undefined : [tag]);
+  // The index only finds candidates. Who may see a device is decided by its present tags.
+  const ids = devices.ids(visible.tags).filter(visible.has);
+  return tag === undefined ? ids : ids.filter((id) => devices.get(id)?.tags?.includes(tag));
 }
 
 /** Throws DEVICE_UNKNOWN, in the same words whether the device is somebody else's or does not exist. */

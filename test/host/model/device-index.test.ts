@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { DeviceIndex } from "../../../host/model/device-index.ts";
+import { visibleIds, visibleTo } from "../../../host/model/visible.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 
 test("a search finds what a look at every device finds, while devices come and their tags change", () => {
@@ -20,4 +21,12 @@ test("a search finds what a look at every device finds, while devices come and t
       all.filter((one) => index.get(one)?.tags?.some((tag) => tags.includes(tag))),
     );
   }
+});
+
+test("a customer gets no device that has lost their tag, even if the index was not told", () => {
+  const tank = { tags: ["ann"] };
+  const index = new DeviceIndex<typeof tank>().set("tank", tank);
+  expect(visibleIds(index, visibleTo(["ann"], index))).toEqual(["tank"]);
+  tank.tags = ["ben"];
+  expect(visibleIds(index, visibleTo(["ann"], index))).toEqual([]);
 });
