@@ -30,7 +30,7 @@ export function raiseReplacementAlert(
     code: "REPLACEMENT_INCOMPLETE",
     device: row.id,
     group: "replacement",
-    summary: `The new board of ${nameOf(row)} lacks ${names} of the old one${loads === "free" ? "" : ", and drives no load until then"}`,
+    summary: `The new board of ${nameOf(row)} lacks ${names} of the old one${loads === "free" ? "" : ", and drives no load meanwhile"}`,
     ofMany: "have a new board that lacks values of the old one",
     cause,
     version: `${names} ${asked}${loads === "free" ? "" : " waiting"}`,

@@ -1,6 +1,6 @@
 /** Values of a YAML file that somebody typed. What is wrong with one is told with its file and line. */
 import { readFileSync } from "node:fs";
-import { type Document, isAlias, isMap, isNode, isScalar, isSeq, LineCounter } from "yaml";
+import { type Document, isAlias, isCollection, isMap, isNode, isScalar, isSeq, LineCounter } from "yaml";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { savedText } from "../../../../protocols/saved-text.ts";
 import { shown } from "../../../io/yaml/path.ts";
@@ -106,6 +106,11 @@ export class YamlEntry {
   value(): boolean | number | string {
     const value = isScalar(this.#node) ? this.#node.value : undefined;
     return typeof value === "boolean" || typeof value === "number" || value === "" ? value : this.text();
+  }
+
+  /** Returns a list or a record as JSON, and undefined for a single value. */
+  json(): string | undefined {
+    return isCollection(this.#node) ? JSON.stringify(this.#node.toJS(this.#source.document)) : undefined;
   }
 
   /** The one of them that it is, in whatever case. */

@@ -74,7 +74,7 @@ export const VERBS: ReadonlyMap<string, Verb> = new Map(
     },
     "set-value": {
       example: VALUE,
-      help: "Changes a setting or a state from the gateway.",
+      help: "Changes a setting or a state from the gateway. The value may be a list or a record, such as `{ low: 2, high: 8 }`. Fails if the app has no such name, unless the scenario has an `update`.",
       read: setValue,
     },
     "expect-value": {

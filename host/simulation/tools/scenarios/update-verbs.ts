@@ -1,6 +1,8 @@
 /** The steps with which a scenario tests an update: values, power cuts, the update itself and its rollback. */
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { parseDocument } from "yaml";
 import { parseDuration } from "../firmware/test-clock.ts";
 import { CUT_PHASES } from "../firmware/test-updates.ts";
 import type { YamlEntry } from "../firmware/yaml-entry.ts";
@@ -15,18 +17,34 @@ export function pathIn(entry: YamlEntry, file: string): string {
   return isAbsolute(named) ? named : join(dirname(file), named);
 }
 
-export function setValue(entry: YamlEntry): Step {
+export function setValue(entry: YamlEntry, { releases }: Reading): Step {
   const { name, value } = valueIn(entry);
-  return async ({ gateway }) => void (await gateway.setDesired({ [name]: value }));
+  return async ({ gateway }) => {
+    await gateway.setDesired({ [name]: value });
+    const { states = [], reported = {} } = gateway.device();
+    // An update may add the setting, and an app that describes no states may take any name.
+    if (releases.size > 0 || states.length === 0) return undefined;
+    const known = [...new Set([...states.map((one) => one.name), ...Object.keys(reported)])];
+    return known.includes(name) ? undefined : unknownText(name, known);
+  };
 }
 
 export function expectValue(entry: YamlEntry): Step {
   const { name, value } = valueIn(entry);
   return async ({ gateway }) => {
-    const reported = gateway.device().reported?.[name];
-    if (reported === value) return undefined;
-    return `${name} is ${JSON.stringify(reported) ?? "not reported"}, not ${JSON.stringify(value)}.`;
+    const { reported = {} } = gateway.device();
+    if (!Object.hasOwn(reported, name)) return unknownText(name, Object.keys(reported));
+    const table = gateway.shadow().tables?.[name]?.reported;
+    // YAML reads JSON, and also any other text that a scenario may have in its place.
+    const [is, wanted] =
+      table === undefined ? [reported[name], value] : [table, parseDocument(String(value)).toJS()];
+    if (isDeepStrictEqual(is, wanted)) return undefined;
+    return `${name} is ${JSON.stringify(is)}, not ${JSON.stringify(wanted)}.`;
   };
+}
+
+function unknownText(name: string, known: readonly string[]): string {
+  return `The board reports no setting or state "${name}". It has ${known.join(", ") || "none"}.`;
 }
 
 export function update(entry: YamlEntry, { file, releases }: Reading): Step {
@@ -49,5 +67,5 @@ export function rollBack(entry: YamlEntry, { releases }: Reading): Step {
 
 function valueIn(entry: YamlEntry): { name: string; value: boolean | number | string } {
   const { need } = entry.fields(["name", "value"], VALUE);
-  return { name: need("name").text(), value: need("value").value() };
+  return { name: need("name").text(), value: need("value").json() ?? need("value").value() };
 }

@@ -95,6 +95,21 @@ test("tardi test runs all that it finds, and tells passes, failures and errors a
   await expect(testCommand([join(folder, "reports")], { timeout: 1 })).rejects.toThrow("no *.test.yaml");
 });
 
+test("a scenario sets and checks a record, and fails for a setting that the app lacks", async () => {
+  const day = "{ name: day, value: { fromHour: 7, untilHour: 21, celsius: 20 } }";
+  const run = async (...steps: string[]): Promise<string> => {
+    const file = saved("record.yaml", `steps:\n${steps.map((step) => `- ${step}\n`).join("")}`);
+    using write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+    await testCommand([file], { app: join(ROOT, "firmware/apps/heating/app.ts"), timeout: 15 });
+    return write.mock.calls.join("");
+  };
+  expect(await run(`set-value: ${day}`, "delay: 2s", `expect-value: ${day}`)).toContain("1 passed");
+  expect(await run("delay: 2s", `expect-value: ${day}`)).toContain('day is {"celsius":21,');
+  expect(await run("set-value: { name: dayCelsius, value: 20 }")).toMatch(
+    /no setting or state "dayCelsius". It has .*day/,
+  );
+});
+
 test("a project without a scenario passes, and says that none ran", async () => {
   const before = process.cwd();
   using write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
