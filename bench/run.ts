@@ -95,6 +95,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./requests/requests.ts")).yearSuite,
   },
+  features: {
+    about:
+      "states, sleeping boards, alerts, rules, the audit log and the test API, at two sizes (time; npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./features/features.ts")).featuresSuite,
+  },
   crashes: {
     about:
       "a gateway's alarm, page and disk while 5,000 boards are in a crash loop (5 minutes; npm run build first)",

@@ -3,7 +3,7 @@ import { mkdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectAsync, type MqttClient } from "mqtt";
 import { deviceTopic } from "../../protocols/topic.ts";
-import { DeviceModel } from "../../test/support/gateway/device-model.ts";
+import { DeviceModel, type DeviceModelOptions } from "../../test/support/gateway/device-model.ts";
 import { METRICS, valuesOf } from "../steady/values.ts";
 import { type GatewayProcess, SITE, startGateway } from "../support/gateway-process.ts";
 import { untilQuiet } from "./cost.ts";
@@ -18,11 +18,14 @@ const CONFIG = [
   'prometheus: { readings: ["*/temperature"], readingsMax: 6000 }',
 ];
 
+/** What a board can do besides sending readings. */
+export type Abilities = Pick<DeviceModelOptions, "capabilities" | "commands">;
+
 export class CustomerSite {
   readonly gateway: GatewayProcess;
   /** Each customer's token. */
   tokens: readonly string[] = [];
-  readonly #boards: DeviceModel[] = [];
+  readonly boards: DeviceModel[] = [];
   readonly #clients: MqttClient[] = [];
   #round = 0;
 
@@ -30,15 +33,17 @@ export class CustomerSite {
     this.gateway = gateway;
   }
 
-  static async start(cli: string, folder: string): Promise<CustomerSite> {
+  /** `more` has further lines of tardigrade.yaml. */
+  static async start(cli: string, folder: string, more: readonly string[] = []): Promise<CustomerSite> {
     mkdirSync(folder, { recursive: true });
-    return new CustomerSite(await startGateway({ cli, folder, secret: ADMIN, config: CONFIG }));
+    return new CustomerSite(await startGateway({ cli, folder, secret: ADMIN, config: [...CONFIG, ...more] }));
   }
 
-  async populate(boards: number): Promise<void> {
+  async populate(boards: number, abilities: Abilities = {}): Promise<void> {
     for (let at = 0; at < boards; at += CONNECT_BATCH) {
       const length = Math.min(CONNECT_BATCH, boards - at);
-      this.#boards.push(...(await Promise.all(Array.from({ length }, (_, more) => this.#board(at + more)))));
+      const added = Array.from({ length }, (_, more) => this.addBoard(idOf(at + more), abilities));
+      this.boards.push(...(await Promise.all(added)));
     }
     await this.#untilAll((board) => board.open);
     await this.sendReadings(1);
@@ -49,7 +54,7 @@ export class CustomerSite {
   /** The first board sends a message, and the others take turns. Resolves when the gateway is quiet again. */
   async sendReadings(step = 3): Promise<void> {
     this.#round += 1;
-    for (const [at, board] of this.#boards.entries()) {
+    for (const [at, board] of this.boards.entries()) {
       if (at > 0 && (at + this.#round) % step !== 0) continue;
       const values = valuesOf(at, this.#round, METRICS_OF_BOARD);
       board.telemetry(
@@ -72,11 +77,38 @@ export class CustomerSite {
     return text;
   }
 
+  /** Returns the new token's secret. */
+  async addToken(token: object): Promise<string> {
+    return JSON.parse(await this.ask("/api/tokens", ADMIN, "POST", token)).secret;
+  }
+
   async connect(username: string, password: string, clientId = username): Promise<MqttClient> {
     const login = { username, password, clientId, keepalive: 0, reconnectPeriod: 0 };
     const client = await connectAsync(`mqtt://127.0.0.1:${this.gateway.port}`, login);
     this.#clients.push(client);
     return client;
+  }
+
+  clientOf(id: string): MqttClient | undefined {
+    return this.#clients.find(({ options }) => options.clientId === id);
+  }
+
+  /** Connects a board in the given boot. It takes no part in the rounds of readings. */
+  async addBoard(id: string, abilities: Abilities, boot = 1): Promise<DeviceModel> {
+    const client = await this.connect(SITE, ADMIN, id);
+    const board = new DeviceModel({
+      ...abilities,
+      id,
+      metrics: METRICS.slice(0, METRICS_OF_BOARD).map(({ name }) => ({ name, unit: "1" })),
+      send: (payload) => void client.publish(deviceTopic(SITE, id, "up"), Buffer.from(payload)),
+      nowMs: () => performance.now(),
+      session: () => 1 + board.hellos,
+    });
+    client.on("message", (_, payload) => board.receive(payload));
+    await client.subscribeAsync(deviceTopic(SITE, id, "down"));
+    board.boot = boot;
+    board.connect();
+    return board;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -89,28 +121,11 @@ export class CustomerSite {
     const tags = [`customer-${number}`];
     for (let at = 0; at < BOARDS_OF_CUSTOMER; at += 1)
       await this.ask(`/api/devices/${idOf(number * BOARDS_OF_CUSTOMER + at)}`, ADMIN, "PATCH", { tags });
-    return JSON.parse(await this.ask("/api/tokens", ADMIN, "POST", { name: tags[0], role: "viewer", tags }))
-      .secret;
-  }
-
-  async #board(number: number): Promise<DeviceModel> {
-    const id = idOf(number);
-    const client = await this.connect(SITE, ADMIN, id);
-    const board = new DeviceModel({
-      id,
-      metrics: METRICS.slice(0, METRICS_OF_BOARD).map(({ name }) => ({ name, unit: "1" })),
-      send: (payload) => void client.publish(deviceTopic(SITE, id, "up"), Buffer.from(payload)),
-      nowMs: () => performance.now(),
-      session: () => 1 + board.hellos,
-    });
-    client.on("message", (_, payload) => board.receive(payload));
-    await client.subscribeAsync(deviceTopic(SITE, id, "down"));
-    board.connect();
-    return board;
+    return this.addToken({ name: tags[0], role: "viewer", tags });
   }
 
   async #untilAll(isDone: (board: DeviceModel) => boolean): Promise<void> {
-    for (let steps = 0; !this.#boards.every(isDone); steps += 1) {
+    for (let steps = 0; !this.boards.every(isDone); steps += 1) {
       if (steps === WAIT.stepsMax) throw new Error("The gateway has not answered all boards in time.");
       await sleep(WAIT.stepMs);
     }

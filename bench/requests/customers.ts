@@ -5,11 +5,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { MqttClient } from "mqtt";
 import type { Browser } from "playwright-core";
 import { median } from "../support/measure.ts";
-import { cpuMsDuring, type Measurements, measureExport, untilQuiet } from "./cost.ts";
+import { cpuMsDuring, type Measurements, measureExport, usualCpuMs } from "./cost.ts";
 import { ADMIN, CustomerSite, idOf, METRICS_OF_BOARD } from "./customer-site.ts";
 
-/** A request is repeated this often. The first half warms the gateway up. */
-const REPEATS = 12;
 /** The page has loaded all once it has received nothing for this long. */
 const PAGE_QUIET_MS = 1000;
 
@@ -67,12 +65,8 @@ async function measureRequests(site: CustomerSite): Promise<Measurements> {
     "a customer's subscription to tardi/#": () => subscribe(client),
   };
   const measured: Measurements = {};
-  for (const [claim, request] of Object.entries(requests)) {
-    await untilQuiet(site.gateway.child);
-    const costsMs: number[] = [];
-    while (costsMs.length < REPEATS) costsMs.push(await cpuMsDuring(site.gateway.child, request));
-    measured[claim] = { unit: "ms of CPU", value: median(costsMs.slice(REPEATS / 2)) };
-  }
+  for (const [claim, request] of Object.entries(requests))
+    measured[claim] = { unit: "ms of CPU", value: await usualCpuMs(site.gateway.child, request) };
   return measured;
 }
 
