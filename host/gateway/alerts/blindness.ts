@@ -12,11 +12,12 @@ import { hazardOf } from "../../model/alerts/hazards.ts";
 import { hasSelector, matches, worstOf } from "../../model/alerts/match.ts";
 import type { Condition } from "../../model/alerts/records.ts";
 import type { AlertSettings, DeviceMatch, Rule } from "../../model/alerts/settings.ts";
+import type { Computed } from "../../model/service/automations.ts";
 import { outputOf, typeOf, virtualDeviceOf } from "../control/automations/computed/entry.ts";
 import { compile, type Expression, guardedIn, isOwn } from "../control/expressions/expression.ts";
 import { findSeries } from "../control/expressions/source.ts";
 import { needsBroker, type Sources } from "../control/expressions/sources.ts";
-import { keyOfName } from "../control/expressions/translation.ts";
+import { type Input, keyOfName } from "../control/expressions/translation.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import { eventNamesOf, maySendEvent } from "../data/state/event-names.ts";
 import { declaredStatesOf } from "../data/state/meanings.ts";
@@ -40,6 +41,8 @@ interface Reader {
   readonly name: string;
   readonly severity: Severity;
 }
+
+type ReaderSettings = Pick<AlertSettings, "rules" | "control">;
 
 export class Blindness {
   readonly #sources: Sources;
@@ -76,18 +79,54 @@ export class Blindness {
     return worstOf(this.#readersOf(this.#devices()));
   }
 
-  /** Returns whether the condition is about a value that this reader, such as "interlock leak", reads. */
-  concerns({ id, group, device = "", breach, blindRules }: Condition, reader: string): boolean {
-    const row = this.#sources.host.row(device);
-    if (breach === undefined || row === undefined) return blindRules?.includes(reader) ?? false;
-    const key = keyOfName(id.slice(`${group} ${device} `.length));
-    const about = { row, key: findSeries(row, key) && key };
-    return this.#readersOf(this.#withComputed([about])).some(({ name }) => name === reader);
+  /**
+   * Returns a test of whether a condition is about a value that this reader, such as "interlock leak", reads. Each
+   * engaged interlock tests every condition at each tick, so the test leaves other readers and devices out.
+   */
+  concerning(reader: string): (condition: Condition) => boolean {
+    const { rules, control: { interlocks = [], outputs = [] } = {} } = this.#settings();
+    const only: ReaderSettings = {
+      rules: rules.filter(({ name }) => name === reader),
+      control: {
+        interlocks: interlocks.filter(({ name }) => `interlock ${name}` === reader),
+        outputs: outputs.filter(({ name }) => `condition ${name}` === reader),
+      },
+    };
+    const selectors = this.#selectorsOf(only);
+    return ({ id, group, device = "", breach, blindRules }) => {
+      const row = this.#sources.host.row(device);
+      if (breach === undefined || row === undefined) return blindRules?.includes(reader) ?? false;
+      if (!selectors.some((one) => matches(one, subjectOf(row)))) return false;
+      const key = keyOfName(id.slice(`${group} ${device} `.length));
+      const about = { row, key: findSeries(row, key) && key };
+      return this.#readersOf(this.#withComputed([about]), only).some(({ name }) => name === reader);
+    };
   }
 
   hasRule(row: DeviceRow, name: string): boolean {
     const readers = this.#readersOf(this.#withComputed([{ row, key: keyOfName(name) }]));
     return readers.some((reader) => this.#settings().rules.some((rule) => rule.name === reader.name));
+  }
+
+  /** Selects at least the devices whose values can reach these readers, directly or through computed values. */
+  #selectorsOf({
+    rules,
+    control: { interlocks = [], outputs = [] } = {},
+  }: ReaderSettings): readonly DeviceMatch[] {
+    const holders = [...interlocks, ...outputs];
+    // Any other reader may be an alert rule, or a built-in one that applies to all devices.
+    if (rules.length > 0 || holders.length === 0) return [{}];
+    const computed = this.#settings().control?.computed ?? [];
+    return [
+      ...holders.flatMap((entry) =>
+        [entry.while, entry.until]
+          .flatMap((text) => (text ? compile(text, "truth").inputs : []))
+          .map((input) => selectorOf(entry, input)),
+      ),
+      ...computed.flatMap((entry) =>
+        compile(entry.formula, typeOf(entry)).inputs.map((input) => selectorOf(matchOf(entry), input)),
+      ),
+    ];
   }
 
   #rulesNamedBy({ id, device = "" }: Condition): readonly Reader[] {
@@ -123,9 +162,9 @@ export class Blindness {
       .map((row) => ({ row }));
   }
 
-  #readersOf(hidden: readonly Hidden[]): readonly Reader[] {
+  #readersOf(hidden: readonly Hidden[], among?: ReaderSettings): readonly Reader[] {
     if (hidden.length === 0) return [];
-    const { rules, control = {} } = this.#settings();
+    const { rules, control = {} } = among ?? this.#settings();
     const reads = (entry: DeviceMatch, ...texts: (string | undefined)[]): boolean =>
       texts.some(
         (text) => text && hidden.some((one) => this.#ownersOf(entry, compile(text, "truth"), one).length > 0),
@@ -165,9 +204,7 @@ export class Blindness {
     for (const one of entries.length === 0 ? [] : hidden)
       for (const entry of entries) {
         const key = keyOfName(outputOf(entry));
-        const virtual = virtualDeviceOf(entry);
-        const match = virtual === undefined ? entry : { device: virtual };
-        for (const device of this.#ownersOf(match, compile(entry.formula, typeOf(entry)), one)) {
+        for (const device of this.#ownersOf(matchOf(entry), compile(entry.formula, typeOf(entry)), one)) {
           const row = this.#sources.host.row(device);
           if (row !== undefined && !seen.has(`${device} ${key}`)) hidden.push({ row, key });
           seen.add(`${device} ${key}`);
@@ -180,11 +217,8 @@ export class Blindness {
   #ownersOf(entry: DeviceMatch, { root, inputs }: Expression, hidden: Hidden): readonly string[] {
     const { row } = hidden;
     return inputs.flatMap((input) => {
-      const { key, device, tag, relation } = input;
-      const isMeant = matches(
-        isOwn(input) ? entry : tag ? { tag } : { device: device ?? "" },
-        subjectOf(row),
-      );
+      const { key, relation } = input;
+      const isMeant = matches(selectorOf(entry, input), subjectOf(row));
       if (key === "" || !isMeant || !hides(hidden, key) || guardedIn(root, inputs).includes(input.text))
         return [];
       if (isOwn(input)) return row.id;
@@ -196,6 +230,18 @@ export class Blindness {
       return this.#sources.devicesOf(entry).filter(isRelated);
     });
   }
+}
+
+/** Selects the devices for which a value is computed. */
+function matchOf(entry: Computed): DeviceMatch {
+  const virtual = virtualDeviceOf(entry);
+  return virtual === undefined ? entry : { device: virtual };
+}
+
+/** Selects the devices from which an entry's expression takes an input. */
+function selectorOf(entry: DeviceMatch, input: Input): DeviceMatch {
+  const { device = "", tag } = input;
+  return isOwn(input) ? entry : tag ? { tag } : { device };
 }
 
 function subjectOf({ id: device, tags = [], place = "" }: DeviceRow): Parameters<typeof matches>[1] {

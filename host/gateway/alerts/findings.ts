@@ -81,7 +81,8 @@ export class Findings {
 
   /** Returns the keys of the conditions about the values that a reader, such as "interlock leak", reads. */
   keysConcerning(reader: string): readonly string[] {
-    const found = [...this.conditions.all()].filter(([, one]) => this.#blindness?.concerns(one, reader));
+    const concerns = this.#blindness?.concerning(reader);
+    const found = [...this.conditions.all()].filter(([, one]) => concerns?.(one));
     return found.slice(0, CAUSES_MAX).map(([key]) => key);
   }
 
