@@ -9,6 +9,7 @@ import { agreementSuite } from "../../bench/consensus/agreement.ts";
 import { failoverSuite } from "../../bench/consensus/failover.ts";
 import { raftSuite } from "../../bench/consensus/raft.ts";
 import { worldSuite } from "../../bench/consensus/world.ts";
+import { featuresSuite } from "../../bench/features/features.ts";
 import { costSuite } from "../../bench/gateway/cost.ts";
 import { ingestSuite } from "../../bench/gateway/ingest.ts";
 import { logSuite } from "../../bench/gateway/log.ts";
@@ -104,6 +105,10 @@ describe("suites, small", () => {
 
   long("requests and year: both versions give the same exports and reports", async () => {
     expect([...(await requestsSuite(500)(options)), ...(await yearSuite(options))]).toHaveLength(12);
+  });
+
+  long("features: each does its work at both sizes", async () => {
+    expect(await featuresSuite(options)).toHaveLength(27);
   });
 
   long("page: both fleets are shown", async () => {
