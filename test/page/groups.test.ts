@@ -63,11 +63,11 @@ test("the keyboard check finds each kind of fault", async () => {
 
 test("a device that goes offline before the event stream is open is shown as offline", async () => {
   await using rig = await apiRig();
-  const { devices } = rig.service;
-  // The stream does not replay that, so only a second look at the list can show it.
-  rig.service.devices = () => {
+  const { devices, events } = rig.service;
+  // The stream does not replay that, so the page must read the list after it has opened the stream.
+  rig.service.events = (...args) => {
     rig.service.devices = () => devices().map((device) => ({ ...device, state: "offline" }));
-    return devices();
+    return events.apply(rig.service, args);
   };
   await using page = await browser.newPage();
   await page.goto(`http://127.0.0.1:${rig.api.port}/`);
