@@ -5,6 +5,7 @@ import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.t
 import { GroupTransactions } from "../../../../host/gateway/services/apply/group-transactions.ts";
 import { devicesWith, groups } from "../../../../host/gateway/services/groups/groups.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { indexOf } from "../../../support/gateway/device-index.ts";
 import { settle } from "../../../support/manual-clock.ts";
 import { quietLogger } from "../../../support/quiet.ts";
 import {
@@ -20,7 +21,7 @@ import {
 
 function site(count = 2) {
   const [clock, monitor] = [new FakeClock(1e12), fakeMonitor()];
-  const rows = new Map(range(count).map((at) => [`d${at}`, { ...newRow(`d${at}`), tags: ["all"] }]));
+  const rows = indexOf(range(count).map((at) => [`d${at}`, { ...newRow(`d${at}`), tags: ["all"] }]));
   const shadow = { version: 4, desired: {}, reported: { level: 1, serial: "x" }, readOnly: ["serial"] };
   const [setDesired, command, presence] = [
     vi.fn().mockResolvedValue({}),
@@ -145,7 +146,7 @@ test("an unknown tag is answered with up to ten that exist", () => {
   const find =
     (tags: string[], isRemoved = false) =>
     () =>
-      devicesWith(fake({ rows: new Map([["d", { tags, isRemoved }]]) }), "x");
+      devicesWith(fake({ rows: indexOf([["d", { tags, isRemoved }]]) }), "x");
   expect(find([..."kjihgfedcba"])).toThrow("are: a, b, c, d, e, f, g, h, i, j.");
   expect(find(["x"], true)).toThrow("To tag devices");
 });

@@ -12,6 +12,7 @@ import type { AlertView } from "../../../../../host/model/service/alerts.ts";
 import type { DeviceSummary } from "../../../../../host/model/service/devices.ts";
 import type { KeptRelease, ReleaseTools } from "../../../../../host/model/service/rollouts.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
+import { indexOf } from "../../../../support/gateway/device-index.ts";
 import { settle } from "../../../../support/manual-clock.ts";
 import {
   countingRandom,
@@ -38,7 +39,7 @@ function site(count = 2, given: Partial<ReleaseTools> = {}) {
       firmware: { keyId: "key", sequence: 1 },
     }),
   );
-  const rows = new Map(devices.map(({ id }) => [id, { ...newRow(id), tags: ["all"], board: "pico" }]));
+  const rows = indexOf(devices.map(({ id }) => [id, { ...newRow(id), tags: ["all"], board: "pico" }]));
   const ownership = { isSpokesman: true, serves: (_: string): boolean => true };
   const signals: (AbortSignal | undefined)[] = [];
   const host = fake<GatewayHost>({
