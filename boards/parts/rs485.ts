@@ -81,7 +81,7 @@ export class Rs485 implements Part {
     this.#transmitter.send(bytes, { baud: this.baud }, true);
   }
 
-  /** Takes back the last of those characters, because the line has not carried them after all. @internal */
+  /** Removes the last characters of receiveInner() from the queue, because the line has not carried them. @internal */
   withdraw(count: number): void {
     this.#transmitter.withdraw(count);
   }

@@ -233,7 +233,7 @@ export class Router {
     return true;
   }
 
-  /** Returns the retained messages for a new subscription. With a limited client's tags, it looks only at its topics. */
+  /** Returns the retained messages for a new subscription. With `tags`, it looks only at their topics. */
   retainedFor(filter: string, tags?: readonly string[]): Message[] {
     const allowed = tags && hasWildcards(filter) ? this.#options.rules.retainedFilters?.(tags) : undefined;
     if (allowed === undefined) return this.#retainedUnder(filter);

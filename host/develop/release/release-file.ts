@@ -213,7 +213,7 @@ async function makeFitting(
     return { ...smallest, warnings: [reason, ...smallest.warnings] };
   };
   const apps = await build({}).catch(unlessTooLarge);
-  // One image that is too large makes the others of this form needless. The last of all processors has the longest code.
+  // One image that is too large rules this form out. The last processor in the list has the longest code.
   const counted = (named ?? UPDATABLE_BOARDS).filter(counts);
   const tried = counted.findLast(isProcessor);
   const isTooLarge = apps && tried && (await exceedsSlot(apps, tried, bytesMax).catch(unlessTooLarge));
@@ -235,7 +235,7 @@ async function makeFitting(
   return helped.length === 0 ? usual : because(smallest, helped.join(", "));
 }
 
-/** Makes an image only of an app whose WebAssembly exceeds the slot, because any other image will probably be made again. */
+/** Makes an image only if the app's WebAssembly exceeds the slot, because any other app probably fits. */
 async function exceedsSlot(apps: readonly BuiltApp[], processor: string, bytesMax: number): Promise<boolean> {
   const app = apps.find(({ wasm }) => wasm.length > bytesMax);
   return app !== undefined && (await boardImage(updatableBoard(processor), app)).appBytes > bytesMax;
