@@ -2,8 +2,9 @@
  * Keeps the users and tokens in one row of fleet.records.
  *
  * A backup can bring back somebody who was revoked since, so restored log-ins are suspended until an admin
- * resumes them. The row names the table that it was written to, and a restored dump has a new table. A copy
- * of the database's files has the same one, so there only a running instance notices, by the revision.
+ * resumes them. The row names the table that it was written to, and a restored dump has a new table. It also names
+ * PostgreSQL's timeline, which a point-in-time recovery changes. A failover changes that too, so a running instance
+ * accepts a new timeline if the revision has not gone back. Only the revision shows a plain copy of the files.
  */
 import { ignoring, OUTAGES } from "../../../protocols/dropped-errors.ts";
 import { isTardigradeError, requestError, TardigradeError } from "../../../protocols/error.ts";
@@ -15,7 +16,11 @@ import type { Connections, Query } from "../storage/database.ts";
 const ROW = "kind = 'accounts' and key = ''";
 /** A new server may give a table the same number as the old one did, but hardly the same transaction too. */
 const HOME = `(select format('%s %s', oid, xmin) from pg_type where oid = 'fleet.records'::text::regtype)`;
-const IS_SUSPENDED = `value->>'home' is distinct from ${HOME}`;
+/** The first checkpoint on a new timeline can take minutes. */
+const TIMELINE = `(select greatest(timeline_id, min_recovery_end_timeline)
+  from pg_control_checkpoint(), pg_control_recovery())`;
+const IS_MOVED = `value->>'home' is distinct from ${HOME}`;
+const IS_SUSPENDED = `(${IS_MOVED} or (value->>'timeline')::int <> ${TIMELINE})`;
 export const ARE_LOGINS_SUSPENDED = `exists (select from fleet.records where ${ROW} and ${IS_SUSPENDED})`;
 /** With the time in it, a change after a restore has a higher revision than those that were lost. */
 const NEXT_REVISION =
@@ -77,21 +82,37 @@ export async function openStoredAccounts(
     findSites: (names) => findSites(database.query, names),
     change: (action, target, edit) => write(action, target, (query) => applyEdit(query, edit)),
     resume: () =>
-      write("user resume", "", (query) => query(merge(`'home', ${HOME}, 'revision', ${NEXT_REVISION}`))),
+      write("user resume", "", (query) =>
+        query(merge(`'home', ${HOME}, 'timeline', ${TIMELINE}, 'revision', ${NEXT_REVISION}`)),
+      ),
   };
 }
 
+interface Row {
+  readonly revision: number;
+  readonly isMoved: boolean;
+  /** It is null until the row has a timeline. */
+  readonly isRecovered: boolean | null;
+  readonly access: AccessFile | null;
+}
+
 async function readAfter(query: Query, known: Stored): Promise<Stored> {
-  const [row] = await query<Omit<Stored, "access"> & { access: AccessFile | null }>(
-    `select value->'revision' as revision, ${IS_SUSPENDED} as "isSuspended",
+  const [row] = await query<Row>(
+    `select value->'revision' as revision, ${IS_MOVED} as "isMoved",
+       (value->>'timeline')::int <> ${TIMELINE} as "isRecovered",
        case when (value->>'revision')::bigint <> $1 then value->'access' end as access from fleet.records where ${ROW}`,
     [known.access === EMPTY_ACCESS ? 0 : known.revision],
   );
   if (row === undefined) return { ...NOTHING, revision: known.revision };
-  const hasGoneBack = row.revision < known.revision;
-  if (hasGoneBack)
-    await query(`${merge("'home', null")} and (value->>'revision')::bigint = $1`, [row.revision]);
-  return { ...row, access: row.access ?? known.access, isSuspended: row.isSuspended || hasGoneBack };
+  const { revision, isMoved, isRecovered } = row;
+  const note = (fields: string): Promise<unknown> =>
+    query(`${merge(fields)} and (value->>'revision')::bigint = $1`, [revision]);
+  const hasGoneBack = revision < known.revision;
+  const hasWatched = known.revision > 0 && !known.isSuspended;
+  const isSuspended = isMoved || hasGoneBack || (isRecovered === true && !hasWatched);
+  if (hasGoneBack) await note("'home', null");
+  else if (!isSuspended && isRecovered !== false) await note(`'timeline', ${TIMELINE}`);
+  return { revision, access: row.access ?? known.access, isSuspended };
 }
 
 async function applyEdit(query: Query, edit: (access: AccessFile) => AccessFile): Promise<void> {

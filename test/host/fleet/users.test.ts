@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { judgeSites } from "../../../host/fleet/background/site-watch.ts";
 import type { FleetUser } from "../../../host/fleet/settings/config.ts";
+import { openPostgres } from "../../../host/fleet/storage/database.ts";
+import { migrate } from "../../../host/fleet/storage/migrations.ts";
 import { watchFileUsers } from "../../../host/fleet/users/file-users.ts";
 import { openStoredAccounts } from "../../../host/fleet/users/stored-accounts.ts";
 import { systemClock } from "../../../host/io/clock.ts";
@@ -100,6 +102,29 @@ test("a running instance suspends log-ins that go back in place, but maintenance
   );
   await poll(isSuspended).toBe(true);
   expect(await fleet.ask("/api/session", undefined, secret)).toMatchObject({ status: 401 });
+});
+
+test("a recovery suspends the log-ins, unless a running instance has seen that none has gone back", async () => {
+  const database = await openPostgres(await postgres.create());
+  try {
+    await migrate(database);
+    const running = await openStoredAccounts(database);
+    const isSuspended = async () => (await openStoredAccounts(database)).state().isSuspended;
+    await running.change("token add", "", (access) => ({ ...access }));
+    await postgres.recover();
+    await poll(() => running.refresh().then(() => running.state().isSuspended)).toBe(false);
+    expect(await isSuspended()).toBe(false);
+
+    await postgres.recover();
+    await poll(isSuspended).toBe(true);
+    const started = await openStoredAccounts(database);
+    await started.refresh();
+    expect(started.state().isSuspended).toBe(true);
+    await started.resume();
+    expect(await isSuspended()).toBe(false);
+  } finally {
+    await database.close();
+  }
 });
 
 const BO = {

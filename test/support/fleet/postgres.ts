@@ -9,6 +9,7 @@ import {
   openSync,
   renameSync,
   rmSync,
+  writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -85,6 +86,13 @@ export async function startPostgres(settings: readonly string[] = []) {
     start,
     kill,
     create,
+    /** Starts again on a new timeline, as a promoted standby and a point-in-time recovery do. */
+    recover: async (): Promise<void> => {
+      await kill();
+      writeFileSync(join(cwd, "data/standby.signal"), "");
+      await start();
+      await admin.query("select pg_promote()");
+    },
     /** Restores a dump into a new database, and resolves with its URL. */
     copy: async (url: string): Promise<string> => {
       const input = execFileSync(join(POSTGRES_BIN, "pg_dump"), ["-n", "fleet", url]);
