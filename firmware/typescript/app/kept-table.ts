@@ -229,7 +229,7 @@ export class ColumnScales implements RowScale {
     for (let at = 0; at < this.keys.length; at += 1) {
       const value = row[this.keys[at]];
       if (typeof value !== "number") continue;
-      row[this.keys[at]] = this.scales[at].loaded(value);
+      row[this.keys[at]] = this.scales[at].setting(value);
       if (this.scales[at].isForeign) isClear = false;
     }
     return isClear;

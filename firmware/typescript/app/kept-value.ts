@@ -88,9 +88,9 @@ export class KeptValue {
     const { scale, entry } = this;
     if (saved === undefined) return undefined;
     if (typeof saved !== "number") return this.fits(saved) ? saved : this.migrated(saved);
+    const value = scale === undefined ? saved : scale.setting(saved);
     // Without a unit, the app would take the flash's number for the one that people have seen.
     if (scale === undefined ? isOnTrial() && wasConverted(entry.name) : scale.isForeign) return undefined;
-    const value = scale === undefined ? saved : scale.loaded(saved);
     return this.fits(value) ? value : this.migrated(value);
   }
 
@@ -105,7 +105,7 @@ export class KeptValue {
     const unit = options?.unit;
     const scale =
       unit === undefined ? undefined : new Scale(wasNamed, unit, +this.initial).open(false, options?.wasUnit);
-    const given = scale !== undefined && typeof saved === "number" ? scale.loaded(saved) : saved;
+    const given = scale !== undefined && typeof saved === "number" ? scale.setting(saved) : saved;
     const isClear = scale === undefined ? !wasConverted(wasNamed) : !scale.isForeign;
     let value: Plain | undefined;
     if (given !== undefined && options?.migrate !== undefined) value = this.migrated(given);

@@ -12,6 +12,7 @@ import {
   namesTemperature,
   notedNumber,
   noteNumber,
+  runningRelease,
 } from "../library/primitives";
 
 /** The app gets fewer digits than the flash, so that 70 °F are still 70 after their way through °C. */
@@ -76,6 +77,23 @@ export class Scale {
     return this.toApp(saved);
   }
 
+  /**
+   * Like loaded(), for a value that somebody has set. No plan precedes a flash by cable, so a number that goes between
+   * °C and °F is foreign if it comes nearer to its default as a difference. One that has passed is never asked again.
+   */
+  setting(saved: number): number {
+    const { name, shift } = this;
+    if (!namesTemperature() || shift === 0 || Math.abs(shift) > KELVIN_SHIFT) return this.loaded(saved);
+    if (notedNumber(name, READING) !== 0) return this.loaded(saved);
+    const away = saved * this.factor - this.usual;
+    if (runningRelease() === 0 && Math.abs(away) < Math.abs(away + shift)) {
+      this.isForeign = true;
+      this.factor = 1;
+      this.shift = 0;
+    } else noteNumber(name, READING, TEMPERATURE);
+    return this.loaded(saved);
+  }
+
   get converts(): boolean {
     return this.factor !== 1 || this.shift !== 0;
   }
@@ -96,7 +114,7 @@ export class Scale {
   /** Call it when the value has been written. A foreign one has then been replaced by one in the app's own unit. */
   written(): void {
     // If nothing was saved before, the value has been written as a temperature.
-    if (namesTemperature()) this.loaded(Infinity);
+    if (namesTemperature()) this.setting(Infinity);
     if (!this.isForeign) return;
     forgetUnit(this.name);
     this.open(true);
