@@ -43,11 +43,14 @@ export function receiverProblem(receiver: Keys): string | undefined {
     : undefined;
 }
 
+/** The incoming webhooks of Slack and of Mattermost, whose ids have 26 characters. */
+const CHAT_URL = /^https:\/\/hooks\.slack(-gov)?\.com\/|\/hooks\/[a-z0-9]{26}\/?$/i;
+
 /** Returns the keys whose defaults depend on whether people read the receiver, or a program does. */
 export function defaultsOf(
   receiver: Parameters<typeof noticeEndsOf>[0] & { readonly repeatMinutes?: number },
 ): Required<Pick<Receiver, "noticeEnds" | "repeatMinutes" | "isForPeople">> {
-  const isProgram = ["webhook", "mqtt", "alertmanager"].includes(receiver.type);
+  const isProgram = ["webhook", "mqtt", "alertmanager"].includes(receiver.type) && !isChat(receiver);
   const { repeatMinutes = isProgram ? 0 : REPEAT_MINUTES } = receiver;
   // Whoever asks a webhook for reminders has people read it.
   return { noticeEnds: noticeEndsOf(receiver), repeatMinutes, isForPeople: !isProgram || repeatMinutes > 0 };
@@ -56,6 +59,7 @@ export function defaultsOf(
 /** A pager needs the end of what it has opened, whereas people would only get a needless "Resolved". */
 export function noticeEndsOf(receiver: {
   readonly type: Type;
+  readonly url?: string | undefined;
   readonly template?: unknown;
   readonly headers?: unknown;
   readonly noticeEnds?: NoticeEnds;
@@ -72,8 +76,12 @@ export function noticeEndsOf(receiver: {
     .join();
   if (/\bchatText\b/.test(code)) return "none";
   if (/\b(status|state|clearedMs)\b/.test(code)) return "all";
-  if (template !== undefined) return "none";
+  if (template !== undefined || isChat(receiver)) return "none";
   // These send the whole notification to a program, which may be a pager.
   if (type === "webhook" || type === "mqtt") return "all";
   return type === "ntfy" ? "keyed" : "none";
+}
+
+function isChat({ type, url = "" }: Parameters<typeof noticeEndsOf>[0]): boolean {
+  return type === "webhook" && CHAT_URL.test(url);
 }

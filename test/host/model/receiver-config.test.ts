@@ -1,7 +1,7 @@
 /** Which receivers of alerts are valid, which ends of notices they get, and what an alert matches. */
 import { expect, test } from "vitest";
 import { isIgnored, matches } from "../../../host/model/alerts/match.ts";
-import { noticeEndsOf, receiverProblem } from "../../../host/model/alerts/receiver-config.ts";
+import { defaultsOf, noticeEndsOf, receiverProblem } from "../../../host/model/alerts/receiver-config.ts";
 import { fake } from "../../support/small-fakes.ts";
 
 const url = "https://example.org/x";
@@ -44,6 +44,17 @@ test.each([
   [{ type: "webhook", template: "{{ chatText }}{{ status }}" }, "none"],
 ] as const)("%j gets the ends: %s", (receiver, ends) => {
   expect(noticeEndsOf(receiver)).toBe(ends);
+});
+
+test.each([
+  ["https://hooks.slack.com/services/T0/B0/x", true],
+  [`https://chat.example.org/hooks/${"a1".repeat(13)}`, true],
+  ["https://example.org/hooks/alerts", false],
+])("a webhook to %s is read by people: %s", (url, isForPeople) => {
+  const expected = isForPeople
+    ? { repeatMinutes: 30, noticeEnds: "none" }
+    : { repeatMinutes: 0, noticeEnds: "all" };
+  expect(defaultsOf({ type: "webhook", url })).toEqual({ ...expected, isForPeople });
 });
 
 test("a match needs each of its fields", () => {
