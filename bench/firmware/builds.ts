@@ -32,7 +32,7 @@ const SCENARIO = "starts.test.yaml";
 const NEW_KEY: Command = { args: ["key", "new"], text: "release.pub" };
 const RELEASE = {
   before: (root: string, project: string): void => void run(root, project, NEW_KEY),
-  text: "tank-1.0.0.wasm",
+  text: "signed by",
   write: writeTank,
 };
 const OWN_TEST = `import { test } from "node:test";
@@ -75,7 +75,6 @@ const MEASUREMENTS: readonly Measurement[] = [
     claim: "a release of 2,000 lines for all targets",
     goalMs: 25_000,
     args: ["release", "app.ts"],
-    text: "large-0.1.0.wasm",
     write: writeLargeApp,
   },
 ];
