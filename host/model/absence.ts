@@ -11,3 +11,12 @@ export interface Absence {
    */
   readonly isExcused?: true;
 }
+
+/** A metric has stopped although its device lives. Its reading of `lastMs` no longer counts from `fromMs` on. */
+export interface Lapse {
+  readonly lastMs: number;
+  readonly fromMs: number;
+}
+
+/** The last lapse of each metric that has had one. */
+export type Lapses = Readonly<Record<string, Lapse>>;

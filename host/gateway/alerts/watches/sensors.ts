@@ -2,6 +2,7 @@
 
 import type { Finding } from "../../../model/alerts/records.ts";
 import { isNatural } from "../../../model/impossible-values.ts";
+import { unlessFull } from "../../../model/ports.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { presentMetrics } from "../../data/state/unit-changes.ts";
@@ -74,13 +75,17 @@ export function sensorsWatch(parts: WatchParts): Watch {
     const watched = devices.of(row.id);
     renewChecks(row, watched);
     if (isTroubled && findings.has(`silent ${row.id}`)) watched.presentSinceMs = nowMs;
+    const stopped: string[] = [];
     for (const { name: metric } of presentMetrics(row)) {
       const sensor = sensorOf(row, watched, metric);
       const { isFresh, evidence, goodMs, lagMs } = sensor;
       sensor.isFresh = false;
       let verdict = sensor.check?.verdict();
       const standing = isTroubled ? findings.conditions.get(`${GROUP} ${row.id} ${metric}`) : undefined;
-      if (standing?.code === "READING_STALE" && !isFresh) continue;
+      if (standing?.code === "READING_STALE" && !isFresh) {
+        if (!standing.isOutOfService) stopped.push(metric);
+        continue;
+      }
       if (typeof verdict !== "object" && nowMs - goodMs >= shortestAbsenceMs(row) && reads < READS_MAX) {
         const presentMs = nowMs - watched.presentSinceMs;
         verdict =
@@ -92,6 +97,7 @@ export function sensorsWatch(parts: WatchParts): Watch {
       else if (standing && (verdict === "well" || standing.code === "READING_STALE"))
         findings.clear(standing.id);
     }
+    if (stopped.length > 0) noteLapses(parts, row, stopped);
   };
 
   const dueMsOf = (row: DeviceRow): number => {
@@ -119,6 +125,20 @@ export function sensorsWatch(parts: WatchParts): Watch {
       clearUndeclared(parts);
     },
   };
+}
+
+/** Stores that the last readings of these metrics count for no rule any more. A full disk only delays that. */
+function noteLapses({ host }: WatchParts, row: DeviceRow, stopped: readonly string[]): void {
+  const fromMs = Math.ceil(host.clock.wallMs());
+  const begun = stopped.flatMap((metric) => {
+    const lastMs = row.values[metric]?.timeMs;
+    return lastMs === undefined || lastMs === row.lapses?.[metric]?.lastMs
+      ? []
+      : [[metric, { lastMs, fromMs }]];
+  });
+  if (begun.length === 0) return;
+  const lapses = { ...row.lapses, ...Object.fromEntries(begun) };
+  unlessFull(() => host.appender.append({ type: "edit", edit: { lapses } }, { device: row.id }));
 }
 
 /** A clock that was behind has made an old reading look new, so its age is worked out again. */

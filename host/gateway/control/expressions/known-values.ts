@@ -5,6 +5,7 @@
  *   expired      A reading is older than the rule's limit, or a value is older than its device has announced.
  *   absent       The device was reported as silent. Its last values end when it was lost, and a reading from before
  *                does not count again when the device returns.
+ *   lapsed       READING_STALE has reported that the metric stopped, although its device is alive.
  *
  * A device that sleeps as planned, or reconnects quickly, is not reported as silent, and so keeps its values.
  */
@@ -17,6 +18,8 @@ import { isVariable } from "../../data/state/variables.ts";
 import type { SeriesName } from "./series-name.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
+/** A stored reading whose time is at most so much later than that of a heard one may be the same. */
+export const ECHO_MS = 100;
 
 /** Returns the unit in which a metric is stored, even before its first reading. */
 export function metricUnitOf(row: DeviceRow, name: string): string {
@@ -33,6 +36,12 @@ export function possibleReading({ row, name }: SeriesName, value: number): numbe
 export function lifetimeOf({ row, subject, name }: SeriesName, maxAgeMs: number): number {
   if (subject === "metric") return Math.min(maxAgeMs, declaredMetricOf(row, name)?.expiresMs ?? NEVER);
   return row.model?.states?.find((one) => one.name === name)?.expiresMs ?? NEVER;
+}
+
+/** Returns from when the reading of `sampleMs` no longer counts, because no other has followed it. */
+export function lapsedFromMs({ row, subject, name }: SeriesName, sampleMs: number): number {
+  const lapse = subject === "metric" ? row.lapses?.[name] : undefined;
+  return lapse !== undefined && Math.abs(lapse.lastMs - sampleMs) <= ECHO_MS ? lapse.fromMs : NEVER;
 }
 
 /** Returns whether an absence hides, at `timeMs`, a sample of `sampleMs`. The series' next sample is of `nextMs`. */

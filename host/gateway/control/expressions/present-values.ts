@@ -26,11 +26,9 @@ import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { Moment, SiteTime } from "../site-time.ts";
 import { Doubts } from "./doubts.ts";
-import { lifetimeOf, possibleReading } from "./known-values.ts";
+import { ECHO_MS, lapsedFromMs, lifetimeOf, possibleReading } from "./known-values.ts";
 import type { SeriesName } from "./series-name.ts";
 
-/** A stored reading whose time is at most so much later than that of a heard one may be the same. */
-const ECHO_MS = 100;
 /** The times of readings are rounded, so two that differ by less than this are the same. */
 const ROUNDING_MS = 2;
 const NEVER = Number.POSITIVE_INFINITY;
@@ -105,6 +103,8 @@ export class PresentValues {
     if (onlyNews && present?.old.has(name)) return undefined;
     if (subject === "metric") {
       const [live, stored] = [present?.readings?.get(name), wasOld ? undefined : row.values[name]];
+      if (row.lapses && lapsedFromMs(series, live?.measured.wallMs() ?? stored?.timeMs ?? 0) < NEVER)
+        return undefined;
       const ageMs = (live?.heard ?? live?.measured)?.ageMs() ?? this.#time.ageOf(stored?.timeMs ?? 0);
       const value = possibleReading(series, (live ?? stored)?.value ?? Number.NaN);
       const isFresh = ageMs < lifetimeMs && ageMs <= (present?.gone?.at.ageMs() ?? ageMs);

@@ -4,6 +4,7 @@
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { finish, type Steps } from "../../../core/steps.ts";
+import type { Absence } from "../../../model/absence.ts";
 import type { Sample } from "../../../model/sample.ts";
 import { ucumOf } from "../../../model/units.ts";
 import type { Worded } from "../../../model/value-words.ts";
@@ -13,7 +14,7 @@ import { importedSpan } from "../../data/state/edited-series.ts";
 import { declaredStatesOf, type Meanings } from "../../data/state/meanings.ts";
 import { presentMetrics } from "../../data/state/unit-changes.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { isHiddenByAbsence, lifetimeOf, metricUnitOf } from "./known-values.ts";
+import { isHiddenByAbsence, lapsedFromMs, lifetimeOf, metricUnitOf } from "./known-values.ts";
 import { hoursIn, TIME_OF_DAY } from "./quantities.ts";
 import type { ReportLag } from "./report-lag.ts";
 import type { SeriesName } from "./series-name.ts";
@@ -163,15 +164,18 @@ export class Source {
     const at = this.indexAt(timeMs);
     const sample = this.samples[at];
     if (sample === undefined || timeMs - sample.timeMs >= this.lifetimeMs(maxAgeMs)) return undefined;
+    if (this.series && timeMs >= lapsedFromMs(this.series, sample.timeMs)) return undefined;
     if (this.series?.row.absences === undefined) return sample.value;
     const times = { timeMs, sampleMs: sample.timeMs, nextMs: this.samples[at + 1]?.timeMs ?? NEVER };
     return isHiddenByAbsence(this.series, times) ? undefined : sample.value;
   }
 
-  /** Returns the times at which an absence of its device changes the value. */
+  /** Returns the times at which an absence of its device, or a lapse of its metric, changes the value. */
   absenceEdges(): readonly number[] {
     const absences = this.series?.row.absences?.filter(({ isExcused }) => !isExcused) ?? [];
-    return absences.flatMap(({ fromMs, toMs }) => [
+    const lapse = this.isState ? undefined : this.series?.row.lapses?.[this.series.name];
+    const spans: readonly Absence[] = lapse === undefined ? absences : [...absences, lapse];
+    return spans.flatMap(({ fromMs, toMs }) => [
       // An absence from before the cache is of no interest, and must not load the history.
       ...(fromMs >= this.#fromMs && this.valueAt(fromMs, NEVER) === undefined ? [fromMs] : []),
       ...(this.isState && toMs !== undefined ? [toMs] : []),

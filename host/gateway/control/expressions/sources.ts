@@ -201,6 +201,9 @@ export class Sources {
     }
     if (one.type === "absences" && !one.row.absences?.at(-1)?.isExcused)
       for (const reader of source.readers) reader.edited?.(one.row.absences?.at(-1)?.fromMs ?? 0);
+    const lapse = one.type === "lapses" && !source.isState ? one.row.lapses?.[name] : undefined;
+    if (lapse !== undefined && lapse.lastMs === one.row.values[name]?.timeMs)
+      for (const reader of source.readers) reader.edited?.(lapse.fromMs);
     if (one.type !== "readings") return;
     for (const { metric, timeMs, value } of one.readings) {
       if (source.isState && keyOfName(metric) === source.key) source.reset();

@@ -39,7 +39,7 @@ import {
 } from "../../../../protocols/message.ts";
 import type { Command, CommandResult, Message, Shadow } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
-import type { Absence } from "../../../model/absence.ts";
+import type { Absence, Lapses } from "../../../model/absence.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
@@ -76,6 +76,8 @@ export interface DeviceEdit {
   readonly doubts?: ValueDoubts;
   /** When it could not be heard. An edit that has this field has no other. */
   readonly absences?: readonly Absence[];
+  /** An edit that has this field has no other. */
+  readonly lapses?: Lapses;
 }
 
 interface ModelRecord {

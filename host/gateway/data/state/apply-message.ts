@@ -119,7 +119,7 @@ export type Applied =
   /** A doubt about one of its values has begun or ended. */
   | { readonly type: "doubts"; readonly offset: number; readonly row: DeviceRow }
   /** Its last absence has begun or ended. */
-  | { readonly type: "absences"; readonly offset: number; readonly row: DeviceRow }
+  | { readonly type: "absences" | "lapses"; readonly offset: number; readonly row: DeviceRow }
   /** The device was edited or removed, or has returned after its removal. */
   | { readonly type: "edited"; readonly offset: number; readonly row: DeviceRow }
   | {

@@ -67,6 +67,10 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
         effects.readings.push(absencePoints(row.id, body.edit.absences));
         return void effects.applied.push({ type: "absences", offset, row });
       }
+      if (body.edit.lapses) {
+        if (isNews("lapses")) row.lapses = body.edit.lapses;
+        return void effects.applied.push({ type: "lapses", offset, row });
+      }
       noteMembership(row, body.edit, record.wallMs);
       const { replica, outputs } = body.edit;
       applyEdit(row, body.edit, isNews);

@@ -7,7 +7,7 @@ import type { AppTables, WholeHello } from "../../../../protocols/large-tables.t
 import type { Command, Telemetry, Value } from "../../../../protocols/messages.generated.ts";
 import { splitVersion } from "../../../../protocols/revision.ts";
 import { CAPABILITIES, LIMITS } from "../../../../protocols/table.ts";
-import type { Absence } from "../../../model/absence.ts";
+import type { Absence, Lapses } from "../../../model/absence.ts";
 import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
@@ -126,6 +126,7 @@ export interface DeviceRow extends Lives, UnitChanges {
   doubts?: ValueDoubts;
   /** The last times in which it could not be heard, the oldest first. */
   absences?: readonly Absence[];
+  lapses?: Lapses;
   estimated?: readonly EstimatedSpan[];
   late?: readonly LateData[];
   /** When data was last stored that was at least a few seconds old. */
@@ -176,6 +177,7 @@ export type Stamped =
   | "edit"
   | "doubts"
   | "absences"
+  | "lapses"
   | "tags"
   | "place"
   | "isOutOfService"

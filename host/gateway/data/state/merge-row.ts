@@ -44,6 +44,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
   edit: ["givenLabel", "isRemoved"],
   doubts: ["doubts"],
   absences: ["absences"],
+  lapses: ["lapses"],
   tags: ["tags"],
   place: ["place"],
   valueLabels: ["valueLabels"],

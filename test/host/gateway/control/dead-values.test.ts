@@ -23,11 +23,11 @@ async function rig(settings: Overrides, nodes = 1) {
   const load = site.addTasmotaPlug("load", { startsOn: "interlocks" in settings });
   const availability = { topic: "tele/room/LWT", online: "Online", offline: "Offline" };
   const sensor = addRoom(site, { availability });
-  const values = { celsius: 18, isQuiet: false };
+  const values = { celsius: 18, isQuiet: false, hasProbe: true };
   const report = () =>
     values.isQuiet ||
     sensor.publish("tele/room/SENSOR", {
-      DS18B20: { Id: "00000000000A", Temperature: values.celsius },
+      ...(values.hasProbe && { DS18B20: { Id: "00000000000A", Temperature: values.celsius } }),
       ENERGY: { Power: 3000 },
       Switch1: "OFF",
       TempUnit: "C",
@@ -63,6 +63,24 @@ test.each(READERS)("a last will stops the load of %s until the sensor reports ag
   await site.pass(90);
   expect(load.isOn).toBe(true);
 });
+
+test.each([READERS[0], READERS[2]])(
+  "a probe that fails on a live device stops the load of %s",
+  async (_, settings) => {
+    const { site, load, values } = await rig(settings);
+    // The gateway learns the probe's pace from 60 readings, and then waits for ten.
+    await site.pass(3300);
+    values.hasProbe = false;
+    await site.pass(720);
+    expect([load.isOn, site.openAlerts().join()]).toEqual([false, expect.stringContaining("READING_STALE")]);
+    site.cutPower(10);
+    await site.pass(200);
+    expect(load.isOn).toBe(false);
+    values.hasProbe = true;
+    await site.pass(90);
+    expect(load.isOn).toBe(true);
+  },
+);
 
 test("a node that does not hear the sensor stops its load too", async () => {
   const { site, load, cut } = await rig({ outputs: [COLD] }, 3);
