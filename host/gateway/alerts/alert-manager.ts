@@ -31,6 +31,7 @@ const UNSHOWN_TABLES: ReadonlySet<Table> = new Set([
   "deliveries",
   "reported",
   "rules",
+  "rulebooks",
 ]);
 const LEADER_MS = 3_000;
 const SAME_TIME_MS = 1000;

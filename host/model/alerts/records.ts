@@ -194,6 +194,17 @@ export interface Tables {
   readonly gaps: { readonly fromMs: number; readonly toMs: number };
   /** What each node's clock showed lately. */
   readonly clocks: number;
+  /** Each node writes its own, and the leader removes that of a node that has left the site. */
+  readonly rulebooks: NodeRulebook;
+}
+
+/** The rules that a node follows, as checksums (control/automations/node-rules.ts). */
+export interface NodeRulebook {
+  readonly sections: Readonly<Record<string, number>>;
+  /** The names of its interlocks and output rules. */
+  readonly holders: readonly number[];
+  /** Those that were removed on this node, and that another still has. */
+  readonly dropped: readonly number[];
 }
 
 /** The key in `gaps` of the last time in which no node ran. */

@@ -110,6 +110,9 @@ function members(
     const known = new Set([...live, ...nodes.map(({ name }) => name)]);
     for (const [key, { gateway }] of findings.conditions.all())
       if (gateway && !known.has(gateway)) findings.clear(key);
+    const { records } = alerting.site;
+    for (const name of records.all("rulebooks").keys())
+      if (!known.has(name)) records.write("rulebooks", name, undefined).catch(ignoring(OUTAGES));
   };
   const isDue = heartbeatDue(clock);
   return () => {

@@ -29,6 +29,7 @@ import { ComputedValues } from "./computed/computed-values.ts";
 import { Conditions } from "./conditions/conditions.ts";
 import { switchingOf } from "./conditions/switching.ts";
 import { Coordinator } from "./coordinator.ts";
+import { NodeRules } from "./node-rules.ts";
 import { previewTrigger } from "./preview.ts";
 import { act, ticketFor } from "./runs/device-actions.ts";
 import { RUNS_KEPT, readRuns } from "./runs/records.ts";
@@ -55,7 +56,8 @@ export function openAutomations({
     const computed = new ComputedValues(parts);
     const coordinator = new Coordinator(parts, gaps.reserve, store);
     const reconciler = host.serviceOf("outputs") as Reconciler;
-    const conditions = new Conditions(parts, reconciler, (name) => coordinator.wasPaused(name));
+    const nodeRules = new NodeRules(parts);
+    const conditions = new Conditions(parts, reconciler, nodeRules, (name) => coordinator.wasPaused(name));
     gaps.inputs = () => conditions.inputs();
     gaps.blockedTriggers = () => blockedIn(coordinator);
     gaps.reserve.triggerInputs = () =>
@@ -78,6 +80,7 @@ export function openAutomations({
     const followSettings = (): void => {
       if (known !== settings() && !isClosed) {
         known = settings();
+        nodeRules.configure(known);
         coordinator.configure(automationsOf(known), knownMs);
         plan();
       }
@@ -120,6 +123,7 @@ export function openAutomations({
         ),
       tick: () => {
         followSettings();
+        nodeRules.tick();
         coordinator.tick();
         if (generation !== parts.sources.generation) plan();
         computed.tick();

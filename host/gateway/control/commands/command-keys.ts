@@ -80,6 +80,17 @@ export class CommandKeys {
     return offset;
   }
 
+  /** Takes another node's record, so that the key still counts when its device comes to this node. */
+  takeCopy(command: KeptCommand): void {
+    const held = this.#held.get(nameOf(command.device, command.key));
+    if (held?.command.id === command.id) held.command = { ...held.command, ...command };
+    else if (held?.underWay === undefined && command.askedMs >= (held?.command.askedMs ?? 0))
+      this.#hold(command);
+    if (this.#held.size <= KEYS_MAX) return;
+    const [oldest = ""] = this.#held.entries().find(([, one]) => one.underWay === undefined) ?? [];
+    this.#held.delete(oldest);
+  }
+
   /** Until the command has ended, find() returns its promise too. */
   follow({ device, key }: Request, underWay: Promise<CommandView>): void {
     const held = this.#held.get(nameOf(device, key));
@@ -102,7 +113,7 @@ export class CommandKeys {
     const ageMs = Math.max(0, this.#clock.wallMs() - command.askedMs);
     // The key of a command that waits for a sleeper ages from the end of that wait.
     const waitMs = Math.max(0, (command.expiresMs ?? 0) - command.askedMs);
-    this.#nextNumber = command.number + 1;
+    this.#nextNumber = Math.max(this.#nextNumber, command.number + 1);
     const name = nameOf(command.device, command.key);
     this.#held.delete(name);
     const untilMs = this.#clock.monotonicMs() + KEY_AGE_MS + waitMs - ageMs;

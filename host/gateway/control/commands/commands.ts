@@ -95,6 +95,7 @@ export class Commands {
     this.#keys = new CommandKeys(clock, kept, (command) =>
       appender.append({ type: "commandKey", json: JSON.stringify(command) }, { device: command.device }),
     );
+    if (isShared) projection.onCommandKeyCopied((json) => this.#keys.takeCopy(JSON.parse(json)));
     const ids = [
       ...Array.from(projection.rows.values(), (row) => row.lastCommandId),
       ...kept.map(({ id }) => id),

@@ -101,6 +101,7 @@ export class DerivedState {
   readonly introduced = new IntroducedOffsets();
   /** It is called when another node's description of a device is applied. It must not read the state yet. */
   onDescriptionCopied: (() => void) | undefined;
+  onCommandKeyCopied: ((json: string) => void) | undefined;
   alerts: AlertView[] = [];
   /** Offset of the last record applied; -1 before the first. */
   applied = -1;
@@ -341,7 +342,10 @@ export class DerivedState {
       transaction.put(ALERTS_KEY, encodeJson(this.alerts));
       return;
     }
-    if (body.type === "commandKey") return applyCommandKey(transaction, body.json);
+    if (body.type === "commandKey") {
+      if (effects.isCopy) this.onCommandKeyCopied?.(body.json);
+      return applyCommandKey(transaction, body.json);
+    }
     // Each node has a session of its own at the broker.
     if (body.type === "receipt") return effects.isCopy ? undefined : this.receipts.add(body.numbers);
     if (body.type === "openReceipts")

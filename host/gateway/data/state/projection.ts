@@ -240,6 +240,10 @@ export class Projection {
     this.#derived.onDescriptionCopied = listener;
   }
 
+  onCommandKeyCopied(listener: DerivedState["onCommandKeyCopied"]): void {
+    this.#derived.onCommandKeyCopied = listener;
+  }
+
   duplicates(row: DeviceRow): number {
     return this.#derived.duplicates(row);
   }

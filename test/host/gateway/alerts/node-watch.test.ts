@@ -13,7 +13,7 @@ const LOOK_MS = 10_000;
 function leader(copies?: object) {
   let nowMs = 0;
   const clock = { monotonicMs: () => nowMs, wallMs: () => Date.UTC(2026, 0, 1) + nowMs };
-  const tables = { clocks: new Map(), conditions: new Map() };
+  const tables = { clocks: new Map(), conditions: new Map(), rulebooks: new Map() };
   const records = {
     isLoaded: true,
     all: (table: keyof typeof tables) => tables[table],

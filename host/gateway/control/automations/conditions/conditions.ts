@@ -20,6 +20,7 @@ import { nameInDeviceTerms, reportedIn } from "../../outputs/device-terms.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { canHold } from "../../outputs/switch-holds.ts";
 import { BlindSpots, missingValueOf, type Watched } from "../blind-spots.ts";
+import type { NodeRules } from "../node-rules.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import { CutOff, mayCutOff } from "./cut-off.ts";
 import { type ConditionParts, type Held, Holder, idOf, stateOf } from "./holder.ts";
@@ -31,6 +32,7 @@ export class Conditions implements ConditionParts {
   readonly reconciler: Reconciler;
   readonly isPaused: ConditionParts["isPaused"];
   readonly #blindSpots = new Map<Held["rank"], BlindSpots>();
+  readonly #nodeRules: NodeRules;
   #entries: readonly Held[] = [];
   /** By the device and the settings, so that an edit of one entry leaves the others alone. */
   #watchers = new Map<string, Watcher>();
@@ -38,7 +40,13 @@ export class Conditions implements ConditionParts {
   /** Why an entry does not apply to all its devices. */
   readonly #unplanned = new Map<Held, string>();
 
-  constructor(parts: AlertParts, reconciler: Reconciler, isPaused: ConditionParts["isPaused"]) {
+  constructor(
+    parts: AlertParts,
+    reconciler: Reconciler,
+    nodeRules: NodeRules,
+    isPaused: ConditionParts["isPaused"],
+  ) {
+    this.#nodeRules = nodeRules;
     this.sources = parts.sources;
     this.reconciler = reconciler;
     this.isPaused = isPaused;
@@ -150,6 +158,7 @@ export class Conditions implements ConditionParts {
         for (const one of decisions) {
           if (one.outcome !== undefined || (one.rank !== "interlock" && one.rank !== "condition")) continue;
           if (this.#holderOf(device.id, state, one.id) || !ownership.serves(device.id)) continue;
+          if (this.#nodeRules.isOfOtherNode(one.by)) continue;
           device.change(state, (output, nowMs) => released(output, one, nowMs));
           device.passSoon();
         }
