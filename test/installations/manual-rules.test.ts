@@ -70,7 +70,7 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
     levels: [21, 7],
     ...CUT_OFF,
   },
-  "guides/simulation.md automations fill": {
+  "guides/simulate-a-site.md automations fill": {
     loads: { "tasmota-pump": "power" },
     first: { "zigbee2mqtt-tank": { level: 50 } },
     go: { "zigbee2mqtt-tank": { level: 20 } },

@@ -19,7 +19,8 @@ const LONG = { timeout: 600_000 };
 /** The examples simulate days, so each piece of the hunt runs one of them. */
 const EXAMPLES = drawVariants(["garden", "brewery", "fortnight"] as const);
 const node = (...args: string[]) => run(process.execPath, args, { cwd: folder });
-const guide = readFileSync(join(ROOT, "docs/guides/simulation.md"), "utf8");
+const page = readFileSync(join(ROOT, "docs/guides/simulate-a-site.md"), "utf8");
+const guide = page.split("\n## ").find((part) => part.startsWith("Read a failed test")) ?? "";
 const blocks = Array.from(guide.matchAll(/^```(?:yaml|ts|text)\n(.*?)^```/gms), ([, text = ""]) => text);
 
 beforeAll(async () => {
