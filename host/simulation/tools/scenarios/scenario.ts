@@ -94,7 +94,7 @@ export const VERBS: ReadonlyMap<string, Verb> = new Map(
     },
     measure: {
       example: MEASURE,
-      help: "Runs a list of steps, and prints the [battery's life and the bytes a day](../guides/battery-life.md). Fails if they miss the `budget` of wiring.yaml.",
+      help: "Runs a list of steps, and prints the [battery's life and the bytes a day](../guides/battery.md#estimate-the-batterys-life). Fails if they miss the `budget` of wiring.yaml.",
       read: measure,
     },
     update: {
