@@ -63,7 +63,7 @@ test("a week away", { timeout: timeoutFor(30, 600_000) }, async () => {
   expect(site.differences("cellar", "attic")).toEqual([]);
   expect(site.misforwarded()).toEqual([]);
   expect(sent.statePages).toBeGreaterThan(0);
-  // docs/guides/site-failures.md states these limits, except the one for the history's time.
+  // docs/guides/sites.md states these limits, except the one for the history's time.
   expect(servesS).toBeLessThanOrEqual(10);
   expect(logS).toBeLessThanOrEqual((1.5 * logBytesMax) / budget);
   expect(historyS - logS).toBeLessThanOrEqual((1.5 * historyBytes) / budget);
