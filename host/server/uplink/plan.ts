@@ -29,7 +29,7 @@ interface Preset extends Partial<LinkPlan> {
   readonly format?: UplinkFormat;
 }
 
-/** docs/guides/clouds.md names the source of each limit. */
+/** docs/guides/forwarding.md names the source of each limit. */
 const PRESETS: Readonly<
   Record<NonNullable<ForwardConfig["preset"]>, (forward: ForwardConfig, site: string) => Preset>
 > = {
