@@ -10,7 +10,7 @@ import { code, page } from "../reference/markdown.ts";
 const FOLDER = "firmware/typescript/app";
 const LAST = ["./sensors", "./parts/", "./buses/i2c", "./buses/"];
 const INTRO = `These are the exports of \`tardigrade/app\`, which [the guide](../guides/firmware.md) teaches. Declare metrics, settings, states, commands, controllers and parts at the top level or in \`setup()\`. A name has 1 to 24 bytes.`;
-const POLICY_INTRO = `These are the exports of \`tardigrade/policy\` in an app. [The guide](../guides/firmware-policies.md) teaches them, and says what only Node.js has.`;
+const POLICY_INTRO = `These are the exports of \`tardigrade/policy\` in an app. [The guide](../library/policies.md#use-policies-in-an-app) teaches them, and says what only Node.js has.`;
 
 export function appApiFiles(): ReadonlyMap<string, string> {
   const app = moduleOf("tardigrade/app", FOLDER);

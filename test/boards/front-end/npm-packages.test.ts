@@ -11,10 +11,10 @@ import { LARGE, packageCase, REFUSED, VERSIONS } from "../../support/typescript/
 const WORKING = Object.keys(VERSIONS).filter((name) => !(name in REFUSED));
 
 test("the manual lists the packages that work and those that are refused, with their versions", () => {
-  const page = readFileSync(new URL("../../../docs/guides/firmware-packages.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../docs/guides/firmware-language.md", import.meta.url), "utf8");
   const listed = (heading: string) =>
     page
-      .split("\n## ")
+      .split(/\n#+ /)
       .find((part) => part.startsWith(heading))
       ?.match(/`[^` ]+` \d+\.\d+\.\d+/g)
       ?.sort();

@@ -9,7 +9,7 @@ import { appWriter } from "../../support/boards/written-app.ts";
 import { blocks } from "../../support/documents.ts";
 
 const write = (source: string): string => appWriter()([source], { language: "typescript" });
-const guidePath = write(blocks("docs/guides/firmware-policies.md", "ts firmware").join());
+const guidePath = write(blocks("docs/library/policies.md", "ts firmware").join());
 const guide = await buildApp({ path: guidePath, board: "virtual", isDraft: true });
 
 const path = write(`
