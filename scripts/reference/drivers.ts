@@ -24,9 +24,10 @@ export function driverPage(): string {
       const path = `${DRIVERS}/${name}`;
       return `## ${basename(name, ".ts")}\n\n${prose(moduleComment(path))}\n\n${entryTable(allOf(path))}`;
     });
+  const example = read(EXAMPLE).replaceAll(/^ *\/\*\* @internal \*\/$/gm, "");
   const lesson = [
     "[Write a sensor driver](../guides/write-a-driver.md) explains the rules that this driver follows.",
-    `\`\`\`ts driver\n${read(EXAMPLE)}\`\`\``,
+    `\`\`\`ts driver\n${example}\`\`\``,
   ];
   return page(DRIVERS, "Drivers", [INTRO, ...sections, "## An example to copy", ...lesson]);
 }

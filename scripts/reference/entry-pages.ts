@@ -1,11 +1,8 @@
-/** The reference pages of the entry points that have a guide of the same name in docs/library. */
+/** The reference pages of the larger entry points, which have a guide of the same name in docs/library. */
 import { COMMON, tablesOf } from "./library-api.ts";
 import { code, page } from "./markdown.ts";
 
-const ENTRIES = [
-  ...["lockfree", "actors", "channels", "stm", "tasks", "insight"],
-  ...["locks", "transactions", "gossip", "replication", "services", "opentelemetry"],
-];
+const ENTRIES = ["lockfree", "actors", "insight", "transactions", "gossip", "replication"];
 
 export function virtualPage(): string {
   const intro =

@@ -97,7 +97,9 @@ function entryOf(statement: ts.Statement, source: ts.SourceFile): readonly Entry
   }
   if (ts.isInterfaceDeclaration(statement)) {
     const name = statement.name.text;
-    const members = statement.members.flatMap((member) => signatureOf(member, source));
+    const members = statement.members
+      .filter((member) => !isInternal(member))
+      .flatMap((member) => signatureOf(member, source));
     const more = (statement.heritageClauses ?? []).flatMap(({ types }) =>
       types.map((type) => textIn(type, source)),
     );
@@ -233,8 +235,13 @@ function isHidden(member: ts.ClassElement): boolean {
     (ts.getCombinedModifierFlags(member) & ts.ModifierFlags.Private) !== 0 ||
     (member.name !== undefined && ts.isPrivateIdentifier(member.name));
   const name = member.name !== undefined && ts.isIdentifier(member.name) ? member.name.text : "";
-  const isInternal = member.getFullText().includes("@internal");
-  return isPrivate || isInternal || (name === "at" && !ts.isMethodDeclaration(member)) || name === "status";
+  return (
+    isPrivate || isInternal(member) || (name === "at" && !ts.isMethodDeclaration(member)) || name === "status"
+  );
+}
+
+function isInternal(member: ts.Node): boolean {
+  return member.getFullText().includes("@internal");
 }
 
 function callOf(call: ts.SignatureDeclaration, source: ts.SourceFile): string {

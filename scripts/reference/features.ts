@@ -43,11 +43,6 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
-      name: "Apps with up to 64 metrics, 64 settings and states, and 32 commands",
-      limits: "A Wi-Fi board needs new firmware for its first such app, and an ESP32 then needs ESP-IDF.",
-      tests: ["firmware/system/large-app.test.ts", "firmware/system/large-tables.test.ts"],
-    },
-    {
       name: "States with a history, and consumption with corrections",
       limits: "A board without a backlog keeps no changes of states while it is offline.",
       tests: ["firmware/system/declared-states.test.ts", "host/gateway/services/consumption-truth.test.ts"],

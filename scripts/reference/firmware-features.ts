@@ -64,7 +64,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Apps with 64 metrics, 64 settings and states, and 32 commands",
     limits:
-      "[Such an app](guides/large-apps.md) needs a Pico's large layout, a Wi-Fi board or a C component.",
+      "[Such an app](guides/large-apps.md) needs a Pico's large layout, a Wi-Fi board or a C component. A Wi-Fi board needs new firmware for its first such app, and an ESP32 then needs ESP-IDF.",
     tests: ["firmware/system/large-app.test.ts", "firmware/system/large-tables.test.ts"],
   },
   {

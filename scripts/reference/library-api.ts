@@ -7,6 +7,8 @@ const POLICY_INTRO =
 const LIBRARY_INTRO =
   "These are the exports of the [library's](../library/README.md) entry points that have no reference page of their own. A `?` marks an optional argument or field.";
 const OTHERS = ["stats", "trace", "clock", "hash", "replica", "cluster", "sim"] as const;
+/** Each of these has a guide of the same name in docs/library, and too few exports for a page of its own. */
+const WITH_GUIDES = ["channels", "stm", "tasks", "locks", "services", "opentelemetry"] as const;
 /** Every entry point has them. */
 export const COMMON = ["TardigradeError", "isTardigradeError"];
 
@@ -18,7 +20,12 @@ export function policyPage(): string {
 export function libraryPage(): string {
   const told = new Set(COMMON);
   const sections = OTHERS.flatMap((name) => [`## ${code(`tardigrade/${name}`)}`, ...tablesOf(name, told)]);
-  return page("host/exports", "Library: every option", [LIBRARY_INTRO, ...sections]);
+  const guided = WITH_GUIDES.flatMap((name) => [
+    `## ${code(`tardigrade/${name}`)}`,
+    `[The guide](../library/${name}.md) explains how to use these exports.`,
+    ...tablesOf(name, new Set(COMMON)),
+  ]);
+  return page("host/exports", "Library: every option", [LIBRARY_INTRO, ...sections, ...guided]);
 }
 
 /** What is called, then the types. Adds to `told`, and leaves out what is there. */

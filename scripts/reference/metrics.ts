@@ -1,6 +1,7 @@
 /** docs/reference/metrics.md: every series of GET /metrics, from the tables of the gateway and the fleet server. */
 import { FLEET_METRICS } from "../../host/fleet/http/metrics.ts";
 import type { MetricRow } from "../../host/io/metric-rows.ts";
+import { PROXY_METRICS } from "../../host/library/proxy/metrics.ts";
 import { METRICS } from "../../host/observe/metric-table.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
@@ -8,6 +9,7 @@ const INTRO =
   "The gateway serves these metrics at `GET /metrics`. A metric of the kind `duration` is a histogram in seconds. [Monitoring](../guides/monitoring.md#prometheus) says what to watch.";
 const FLEET =
   "A [fleet server](../guides/fleet.md) serves the metrics below, and a gateway's metrics for its process, HTTP requests, notifications and crashes. All its instances show the same values for a `site`.";
+const PROXY = "[`tardi proxy`](../guides/proxy.md) serves these metrics at `/.tardi/metrics`.";
 
 export function metricPage(): string {
   const ofFleet = FLEET_METRICS.filter(({ name }) => name.startsWith("tardigrade_fleet_"));
@@ -17,6 +19,9 @@ export function metricPage(): string {
     "## Fleet server",
     FLEET,
     tableOf(ofFleet),
+    "## Proxy",
+    PROXY,
+    tableOf(PROXY_METRICS),
   ]);
 }
 

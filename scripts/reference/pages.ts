@@ -18,7 +18,6 @@ import { libraryPage, policyPage } from "./library-api.ts";
 import { limitsPage } from "./limits.ts";
 import { messagePage } from "./messages.ts";
 import { metricPage } from "./metrics.ts";
-import { proxyPage } from "./proxy.ts";
 import { requestsPage } from "./requests.ts";
 import { statusPage } from "./status.ts";
 import { targetsPage } from "./targets.ts";
@@ -46,7 +45,6 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/reference/metrics.md", metricPage()],
     ["docs/reference/plugin.md", pluginPage()],
     ["docs/reference/policies.md", policyPage()],
-    ["docs/reference/proxy.md", proxyPage()],
     ["docs/deploy/grafana-dashboard.generated.json", dashboardJson()],
     ["docs/deploy/grafana-fleet-dashboard.generated.json", fleetDashboardJson()],
     ["docs/reference/environments.md", environmentsPage()],
