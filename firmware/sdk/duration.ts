@@ -4,7 +4,7 @@ import { announceForgottenPolicy, RETAINS } from "./retained";
 
 const DURATION_MS_MAX: u32 = 4_294_967;
 
-/** A duration of over 71 minutes becomes the longest one that fits, and the build warns about it. */
+/** Converts to microseconds, and limits the result to 71 minutes. The build refuses a longer duration. */
 export function durationUs(ms: u32): u32 {
   announce(USES_DURATION_MS, ms);
   if (RETAINS) announceForgottenPolicy();
