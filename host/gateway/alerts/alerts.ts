@@ -50,6 +50,7 @@ import { resourcesWatch } from "./watches/resources.ts";
 import { Rounds } from "./watches/rounds.ts";
 import { rulesWatch } from "./watches/rules.ts";
 import { sensorsWatch } from "./watches/sensors.ts";
+import { severeEventsWatch } from "./watches/severe-events.ts";
 import { silenceWatch } from "./watches/silence.ts";
 
 const WATCHES = [
@@ -65,6 +66,7 @@ const WATCHES = [
   silenceWatch,
   sensorsWatch,
   possibleHazardsWatch,
+  severeEventsWatch,
   rulesWatch,
   ownRulesWatch,
   combinedRulesWatch,

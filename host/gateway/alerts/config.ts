@@ -94,7 +94,7 @@ const Rule = Type.Object(
     ),
     withinSeconds: seconds("Seconds within which the events are counted"),
     holdSeconds: seconds(
-      `Seconds after the last event at which the alert ends; raise it to reach a receiver with afterMinutes (default: ${EVENT_HOLD_SECONDS})`,
+      `Seconds after the last event at which the alert ends (default: ${EVENT_HOLD_SECONDS}, and for a critical rule the longest afterMinutes of a receiver more)`,
     ),
     risesPerMinute: number("Alert when the reading rises by more than this per minute", { minimum: 0 }),
     fallsPerMinute: number("Alert when the reading falls by more than this per minute", { minimum: 0 }),

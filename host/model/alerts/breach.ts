@@ -21,6 +21,8 @@ export interface Breach {
   readonly heldMs?: number;
   /** The number of its events. */
   readonly count?: number;
+  /** When the last event came that followed a pause of five minutes. */
+  readonly resumedMs?: number;
 }
 
 export interface Violation {

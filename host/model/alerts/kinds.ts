@@ -180,7 +180,7 @@ export const KINDS = {
   },
   EVENT: {
     severity: "error",
-    when: "a device sends the event that a rule names, or sends it `count` times within `withinSeconds`",
+    when: "a device sends the event that a rule names, or sends it `count` times within `withinSeconds`; an app's event of the severity error or critical needs no rule",
     cause: OBVIOUS_CAUSES.EVENT,
     advice: "Read the device's events with `tardi logs`.",
   },

@@ -55,6 +55,8 @@ export interface Condition {
   readonly isUrgent?: boolean;
   /** How often its event has happened. */
   readonly occurrences?: number;
+  /** When its event last came again after a pause. An earlier acknowledgement was not meant for that. */
+  readonly resumedMs?: number;
   readonly device?: string;
   /** Its device is idle on purpose, as a person has said or an entry of `ignore` has found. */
   readonly isOutOfService?: boolean;

@@ -183,9 +183,9 @@ export class DeviceModel {
     this.#push({ kind: "telemetry", ...this.#head(), readings: [], histogramMetric: metric, histogram }, 0);
   }
 
-  event(name: string, value?: Value): void {
+  event(name: string, value?: Value, severity = 0): void {
     this.#push(
-      { kind: "event", ...this.#head(), name, severity: 0, ...(value === undefined ? {} : { value }) },
+      { kind: "event", ...this.#head(), name, severity, ...(value === undefined ? {} : { value }) },
       0,
     );
   }

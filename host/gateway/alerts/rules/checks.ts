@@ -3,7 +3,7 @@ import { crc32 } from "../../../../protocols/crc.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Finding } from "../../../model/alerts/records.ts";
-import { EVENT_HOLD_SECONDS, type Rule } from "../../../model/alerts/settings.ts";
+import { EVENT_HOLD_SECONDS, type Receiver, type Rule } from "../../../model/alerts/settings.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
 import { comparableOf, type Worded, wordOfValue } from "../../../model/value-words.ts";
 import { duration, quantity } from "../../../model/wording/amounts.ts";
@@ -58,9 +58,23 @@ export function versionOf({ severity, advice, ...deciding }: Rule): string {
   return crc32(new TextEncoder().encode(JSON.stringify(Object.entries(deciding).sort()))).toString(36);
 }
 
-export function checksOf(rule: Rule, subject: Subject, words: Shown): readonly Check[] {
+/** Returns how long an event's alert stays open. A critical one lasts until its last receiver has been told. */
+export function eventHoldSecondsOf(
+  severity: Rule["severity"],
+  receivers: readonly Pick<Receiver, "afterMinutes">[],
+): number {
+  const waits = severity === "critical" ? receivers.map(({ afterMinutes = 0 }) => afterMinutes) : [];
+  return EVENT_HOLD_SECONDS + 60 * Math.max(0, ...waits);
+}
+
+export function checksOf(
+  rule: Rule,
+  subject: Subject,
+  words: Shown,
+  receivers: readonly Receiver[] = [],
+): readonly Check[] {
   const version = versionOf(rule);
-  if (subject === "event") return [{ ...eventCheck(rule), rule, version }];
+  if (subject === "event") return [{ ...eventCheck(rule, receivers), rule, version }];
   if (subject === "state") return [{ ...stateCheck(rule, words), rule, version }];
   const hasLimit = (rule.above ?? rule.below ?? rule.risesPerMinute ?? rule.fallsPerMinute) !== undefined;
   const checks = hasLimit ? [limitCheck(rule)] : [];
@@ -178,8 +192,9 @@ function stateText(value: Value, words: Shown): string {
   return typeof value === "boolean" ? wordOfValue(value, words) : shownValue(value);
 }
 
-function eventCheck(rule: Rule): RuleCheck {
-  const { name, event, count = 1, withinSeconds = 0, holdSeconds = EVENT_HOLD_SECONDS } = rule;
+function eventCheck(rule: Rule, receivers: readonly Receiver[]): RuleCheck {
+  const { name, event, count = 1, withinSeconds = 0 } = rule;
+  const { holdSeconds = eventHoldSecondsOf(rule.severity, receivers) } = rule;
   const counts = ({ value }: Sample): boolean => fits(rule, value);
   const counting = { counts, count, withinMs: withinSeconds * 1000, holdMs: holdSeconds * 1000 };
   return {
@@ -187,7 +202,7 @@ function eventCheck(rule: Rule): RuleCheck {
     isImmediate: true,
     isAboutDevice: true,
     begin: (fromMs) => new CountTrack(counting, fromMs),
-    describe: ({ last: { value }, count: occurrences = 1 }) => {
+    describe: ({ last: { value }, count: occurrences = 1, resumedMs }) => {
       const what = value === undefined ? event : `${event} ${shownValue(value)}`;
       const within = occurrences === count ? ` within ${duration(counting.withinMs)}` : "";
       return {
@@ -195,6 +210,7 @@ function eventCheck(rule: Rule): RuleCheck {
         summary: `sent the event ${what}${occurrences > 1 ? ` ${occurrences} times${within}` : ""}`,
         ofMany: `sent the event ${event} (${name})`,
         occurrences,
+        ...(resumedMs !== undefined && rule.holdSeconds === undefined && { resumedMs }),
         isUrgent: true,
       };
     },

@@ -7,7 +7,7 @@ import { keyOfName } from "../../control/expressions/translation.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { batteryLevelCheck, builtInStateChecks, hasStateCheck } from "./built-in-checks.ts";
-import { type Check, checksOf, isCombined, SUBJECTS, watchedName } from "./checks.ts";
+import { type Check, checksOf, eventHoldSecondsOf, isCombined, SUBJECTS, watchedName } from "./checks.ts";
 
 export interface Plan {
   /** Plans with equal keys have equal checks, whatever else differs in the settings. */
@@ -23,7 +23,7 @@ export interface Plan {
 /** Beyond this many plans, the cache starts again. */
 const CACHED_MAX = 10_000;
 
-export type RuleSettings = Pick<AlertSettings, "rules" | "batteryLowPercent">;
+export type RuleSettings = Pick<AlertSettings, "rules" | "batteryLowPercent" | "receivers">;
 
 export class Plans {
   readonly #settings: RuleSettings;
@@ -59,7 +59,7 @@ export class Plans {
   }
 
   of(row: DeviceRow, subject: Subject, name: string): Plan | undefined {
-    const { rules: all, batteryLowPercent } = this.#settings;
+    const { rules: all, batteryLowPercent, receivers } = this.#settings;
     const device = { device: row.id, tags: row.tags ?? [], place: row.place ?? "" };
     const isMetric = Object.hasOwn(row.values, name);
     const positions = (this.#positions.get(`${subject} ${keyOfName(name)}`) ?? []).filter((at) => {
@@ -81,12 +81,13 @@ export class Plans {
       state?.unit,
       state?.isReadOnly,
       hasBuiltIn && batteryLowPercent,
+      subject === "event" && eventHoldSecondsOf("critical", receivers),
     ];
     const id = `${meaning} ${positions}`;
     const known = this.#plans.get(id);
     if (known !== undefined) return known;
     const rules = positions.flatMap((at) => all[at] ?? []);
-    const checks = rules.flatMap((rule) => checksOf(rule, subject, state ?? {}));
+    const checks = rules.flatMap((rule) => checksOf(rule, subject, state ?? {}, receivers));
     if (hasBuiltIn)
       checks.unshift(...(state ? builtInStateChecks(state) : [batteryLevelCheck(batteryLowPercent)]));
     const plan = {

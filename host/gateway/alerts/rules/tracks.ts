@@ -5,6 +5,7 @@
  */
 
 import type { Breach } from "../../../model/alerts/breach.ts";
+import { EVENT_HOLD_SECONDS } from "../../../model/alerts/settings.ts";
 import type { Sample } from "../../../model/sample.ts";
 import type { Signal } from "./signals.ts";
 
@@ -164,7 +165,13 @@ export class CountTrack implements Track {
     this.#quietSinceMs = timeMs;
     const before = this.at(timeMs);
     if (before !== undefined && !before.isClosed) {
-      this.#breach = { ...before, last, count: (before.count ?? 0) + 1 };
+      const hasPaused = timeMs - before.last.timeMs >= EVENT_HOLD_SECONDS * 1000;
+      this.#breach = {
+        ...before,
+        last,
+        count: (before.count ?? 0) + 1,
+        ...(hasPaused && { resumedMs: timeMs }),
+      };
       return undefined;
     }
     const timesMs = [...this.#timesMs.filter((ms) => timeMs - ms <= withinMs), timeMs];

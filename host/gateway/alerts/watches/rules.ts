@@ -331,7 +331,8 @@ export class RulesWatch implements Watch {
 
   #followSettings(): void {
     const settings = this.#parts.settings();
-    const json = JSON.stringify([settings.rules, settings.batteryLowPercent]);
+    const waits = settings.receivers.map(({ afterMinutes }) => afterMinutes);
+    const json = JSON.stringify([settings.rules, settings.batteryLowPercent, waits]);
     if (json === this.#settingsJson) return;
     this.#settingsJson = json;
     this.#plans = new Plans(settings, this.#parts.host.meanings);
