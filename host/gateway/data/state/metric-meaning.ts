@@ -1,9 +1,11 @@
 /** Answers what a metric of a device means. */
 import type { DeviceModel, MetricKind, MetricMeaning, MetricModel } from "../../../model/device-model.ts";
+import type { Formulas } from "../../../model/service/automations.ts";
 import { METRIC_CLASSES } from "../../../model/value-classes.ts";
 
 interface Modelled {
   readonly model?: DeviceModel;
+  readonly formulas?: readonly Formulas[];
   /** Newest reading by metric. */
   readonly values: Readonly<Record<string, { readonly unit: string }>>;
 }
@@ -20,7 +22,11 @@ const DIRECTION_WORDS = new Set(["direction", "bearing", "heading", "azimuth"]);
 export function meaningOf(row: Modelled, name: string, unit = row.values[name]?.unit ?? ""): MetricMeaning {
   const declared = declaredMetricOf(row, name);
   const isComplete = declared?.kind !== undefined && declared.class !== undefined;
-  return overridden(isComplete ? {} : usualMeaning(name, declared?.unit ?? unit), declared ?? {});
+  const usual = isComplete ? {} : usualMeaning(name, declared?.unit ?? unit);
+  // The gateway adds an integral up itself, so a fall is real, and never a reset.
+  const { entry } = row.formulas?.find(({ metric }) => metric === name)?.periods.at(-1) ?? {};
+  const isIntegral = entry?.integrateOver !== undefined;
+  return overridden(isIntegral ? { ...usual, kind: "total" } : usual, declared ?? {});
 }
 
 export function declaredMetricOf({ model }: Modelled, name: string): MetricModel | undefined {

@@ -18,6 +18,13 @@ const ENERGY = {
   unit: "W.h",
 } as const;
 
+test("an integral is a total, because its power may be negative", async () => {
+  const { site } = await rig({ computed: [ENERGY] });
+  expect(site.gateway.device("one")?.metrics).toContainEqual(
+    expect.objectContaining({ name: "energy", kind: "total" }),
+  );
+});
+
 async function rig(settings: Overrides, nodes = 1) {
   const site = new AutomatedSite({}, nodes);
   const [one, two] = ["one", "two"].map((id) => site.board(id, { metrics: [{ name: "power", unit: "W" }] }));
