@@ -144,6 +144,7 @@ export class Gaps {
       present.doubted(device, doubtful, { areOld: isOld, isRead: devices.has(device) });
     const states = present.heard(device, observation.states, observation);
     const driven = this.#reconciler.driven(device);
+    if (observation.followsGap) driven?.lostSight(true);
     driven?.takeObservation({ ...observation, states });
     const changed = Object.entries(doubtful?.states ?? {}).filter(
       ([state, value]) => driven && Object.hasOwn(driven.outputs, state) && value !== driven.reported(state),

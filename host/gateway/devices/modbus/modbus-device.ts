@@ -42,6 +42,8 @@ export class ModbusDevice {
   readonly #setter: Setter;
   readonly #port: ProxyPort;
   readonly #states = new Map<string, Value>();
+  /** The quantities that had a value at their last poll. */
+  readonly #measured = new Set<string>();
   readonly #lacking = new Set<string>();
   /** The message of each raised alert, by the alert's id. */
   readonly #alerts = new Map<string, string>();
@@ -156,6 +158,7 @@ export class ModbusDevice {
     const mismatch = this.#verify(values);
     if (this.#unverified.size === 0) for (const value of values) this.#store(value, timeMs);
     if (!isComplete) return;
+    const followsGap = this.#failures > 0;
     this.#failures = 0;
     line.silent.delete(binding.device);
     this.#port.heard();
@@ -163,7 +166,7 @@ export class ModbusDevice {
     const kept = this.#unverified.size === 0 ? [...values.map(({ register }) => register), ...postponed] : [];
     const names = new Set(kept.map(({ name }) => name));
     for (const name of this.#states.keys()) if (!names.has(name)) this.#states.delete(name);
-    this.#observe(this.#unverified.size === 0 ? values : [], postponed.length === 0);
+    this.#observe(this.#unverified.size === 0 ? values : [], postponed.length === 0, followsGap);
     this.#report();
     this.#alert("modbus", undefined);
     // Such a poll neither shows a problem of the postponed registers, nor its end.
@@ -199,20 +202,29 @@ export class ModbusDevice {
       if (!this.#lacking.has(name))
         host.logger.info("A Modbus device has no value for a register.", { device: binding.device, name });
       this.#lacking.add(name);
+      // One failed reading ends the last value for the rules.
+      if (this.#measured.delete(name)) this.#port.failed?.(name, timeMs);
       this.#states.delete(name);
       return;
     }
     this.#lacking.delete(name);
-    if (isQuantity(register)) this.#port.reading(name, value as number, timeMs, false, true);
+    if (isQuantity(register)) {
+      this.#measured.add(name);
+      this.#port.reading(name, value as number, timeMs, false, true);
+    }
     if (isState(register)) this.#states.set(name, value);
   }
 
-  #observe(values: readonly Pick<Poll["values"][number], "register" | "value">[], isWhole = false): void {
+  #observe(
+    values: readonly Pick<Poll["values"][number], "register" | "value">[],
+    isWhole = false,
+    followsGap = false,
+  ): void {
     const states: Record<string, Value> = {};
     for (const { register, value } of values)
       if (value !== undefined && isState(register) && !this.#setter.isWriting(register))
         states[register.name] = value;
-    this.#port.observed?.({ states, isWhole, pollNow: () => this.#pollNow() });
+    this.#port.observed?.({ states, isWhole, followsGap, pollNow: () => this.#pollNow() });
   }
 
   #report(): void {

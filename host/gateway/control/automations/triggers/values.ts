@@ -62,7 +62,10 @@ abstract class ValueTrigger extends Trigger {
       const state = host.ownership.serves(device)
         ? host.presence(device)
         : host.queries.device(device)?.state;
-      return this.judge(state === "unknown" ? undefined : state, nowMs);
+      // A device that has not been heard since the start is offline once DEVICE_SILENT has reported it.
+      const absence = host.row(device)?.absences?.at(-1);
+      const isSilent = absence !== undefined && absence.toMs === undefined && !absence.isExcused;
+      return this.judge(state !== "unknown" ? state : isSilent ? "offline" : undefined, nowMs);
     }
     const value = formula.live();
     const skippedMs = formula.take("skipped");
