@@ -98,9 +98,9 @@ function filtered(
 ): AlertView {
   const { has } = visible;
   const { raisedMs, silence, devices = [], deviceCount = devices.length } = alert;
-  const members = conditions?.members.flatMap(({ device }) => device ?? []);
   const isAllOwn =
-    (members ?? devices).every(has) && (members !== undefined || devices.length === deviceCount);
+    conditions?.members.every(({ device }) => device === undefined || has(device)) ??
+    (devices.every(has) && devices.length === deviceCount);
   const hasOwnWords = isAllOwn && mayRead(alert, has);
   const words = hasOwnWords ? alert : wordsFor(alert, own, has);
   const isOver = own.members.length + own.effects.length === 0 && own.parts.length > 0;
