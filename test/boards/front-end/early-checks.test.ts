@@ -19,19 +19,25 @@ function compileText(text: string, options: Partial<Parameters<typeof compile>[0
   return compile({ root, entry, virtual: new Map([[entry, text]]), ...options });
 }
 
-test("a wrong pin at the top level is reported before the app is translated", SLOW, async () => {
-  const path = write(
-    'import { Output } from "tardigrade/app";',
-    "const PUMP = 4;",
-    'const pump = new Output(PUMP, { offLevel: "low" });',
-    'new Output(5, { offLevel: "low" }); // tardi-expect-refusal',
-    "export function setup() { String.raw`not supported`; }",
-  );
-  await expect(buildApp({ path, board: "pico" })).rejects.toMatchObject({
-    code: "BUILD_DECLARATION",
-    message: expect.stringMatching(/^\S*app\.ts:3: A Pico uses pin 4 itself.*\nIf the app/),
-  });
-});
+const LOADS = ["new Output(", 'new Switch("pump", '];
+
+test.for(LOADS)(
+  "a wrong pin in %s…) at the top level is reported before the translation",
+  SLOW,
+  async (load) => {
+    const path = write(
+      'import { Output, Switch } from "tardigrade/app";',
+      "const PUMP = 4;",
+      `const pump = ${load}PUMP, { offLevel: "low" });`,
+      'new Output(5, { offLevel: "low" }); // tardi-expect-refusal',
+      "export function setup() { String.raw`not supported`; }",
+    );
+    await expect(buildApp({ path, board: "pico" })).rejects.toMatchObject({
+      code: "BUILD_DECLARATION",
+      message: expect.stringMatching(/^\S*app\.ts:3: A Pico uses pin 4 itself.*\nIf the app/),
+    });
+  },
+);
 
 test("literal names, keys, topics and pins are checked wherever they stand", SLOW, async () => {
   const path = write(

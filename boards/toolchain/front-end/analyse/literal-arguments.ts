@@ -26,7 +26,7 @@ const LIMIT_OF: ReadonlyMap<string | undefined, Limit> = new Map([
 ]);
 const PIN_PARAMETER = /^(pin|sda|scl|sck|mosi|miso|cs|dout|tx|rx)$/;
 /** These ask the board for their pins as soon as they are created. */
-const CLAIMS_AT_ONCE = /^(Input|Output|Pwm|Uart)$/;
+const CLAIMS_AT_ONCE = /^(Input|Output|Pwm|Switch|Uart)$/;
 
 export function literalArgumentsOf(program: Program): { warnings: Problem[]; pins: Pin[] } {
   const warnings: Problem[] = [];
