@@ -21,13 +21,13 @@ export function hexOf(bytes: Uint8Array): string {
 }
 
 export function base64Of(bytes: Uint8Array): string {
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  return bytes.toBase64();
 }
 
 /** Returns no bytes for a text that is not Base64. */
 export function bytesOfBase64(text: string): Uint8Array<ArrayBuffer> {
   try {
-    return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+    return Uint8Array.fromBase64(text);
   } catch {
     return new Uint8Array(0);
   }
