@@ -138,8 +138,8 @@ test("leases that are lost again and again raise an alert, which ends an hour la
 });
 
 test("a release whose board does not find its group again fails its trial", async () => {
-  const { simulation, site, group, running, reported } = await openStation(stationApp());
-  await group.update("2.0.0", stationApp({ topic: "other" }));
+  const { simulation, site, group, running, reported } = await openStation(stationApp({ topic: "other" }));
+  await group.update("2.0.0", stationApp());
   const versions = () => site.gateway.devices().map(({ version }) => version);
   await simulation.until(() => versions().includes("2.0.0"), "2m");
   await simulation.until(() => !versions().includes("2.0.0"), "6m");
@@ -152,10 +152,9 @@ test("a release whose board does not find its group again fails its trial", asyn
 });
 
 test("a board whose app does not accept the group's value raises an alert", async () => {
-  const { simulation, site, group, set, alerts } = await openStation(stationApp());
+  const { simulation, group, set, alerts } = await openStation(stationApp());
   const causes = () => alerts().flatMap(({ code, cause }) => (code === "GROUP_DISAGREES" ? cause : []));
-  await group.boards[2]?.update("2.0.0", stationApp({ levelMax: 50 }));
-  await simulation.until(() => site.gateway.device("well-3")?.version === "2.0.0", "2m");
+  await group.boards[2]?.replace({ app: stationApp({ levelMax: 50 }) });
   await simulation.pass("1m");
   await set(1, { level: 80 });
   await simulation.until(() => causes().length > 0, "90s");

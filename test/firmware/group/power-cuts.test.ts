@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import type { Board } from "../../../host/simulation/tools/site/devices/board.ts";
 import { openStation, type Station, stationApp } from "../../support/group/station.ts";
 import { TAKEOVER_MS_MAX } from "../../support/group/storm.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 const app = stationApp();
 const CUTS = byTier({ short: ["cut-during"], hunt: ["cut-before", "cut-during", "cut-after"] } as const);
@@ -42,9 +42,11 @@ const STORIES: Record<string, (station: Station, ledger: Ledger) => Promise<void
   },
 };
 
-const CASES = Object.keys(STORIES).flatMap((story) =>
-  CUTS.flatMap((cut) => [1, 2, 3].map((number) => ({ story, cut, number }))),
-);
+/** The short form cuts one board in each story: the leader, or the board that becomes it. */
+const LEADERS: Record<string, number> = { election: 2, change: 1, replacement: 1 };
+const CASES = Object.keys(STORIES)
+  .flatMap((story) => CUTS.flatMap((cut) => [1, 2, 3].map((number) => ({ story, cut, number }))))
+  .filter(({ story, number }) => IS_HUNT || number === LEADERS[story]);
 
 test.each(CASES)(
   "$story: a $cut of each write of board $number breaks no promise",

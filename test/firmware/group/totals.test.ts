@@ -1,13 +1,14 @@
 // @module-tag slow
 // @module-tag release
-/** Every board adds to eight totals. The hunt and a release watch that for a week. */
+/** Every board adds to eight totals. The hunt and a release add a group of five, and a release watches for a week. */
 import { ok } from "node:assert/strict";
 import { expect, test } from "vitest";
 import { openStation, type Station, stationApp, TOTALS } from "../../support/group/station.ts";
-import { IS_RELEASE } from "../../support/tier.ts";
+import { byTier, IS_RELEASE } from "../../support/tier.ts";
 
 /** The reference gives this time for a board with more than four totals. */
 const SAVED_MINUTES = 40;
+const SIZES = byTier({ short: [3], hunt: [3, 5] });
 const PARTS = Array.from({ length: TOTALS }, (_, at) => at);
 
 async function addedBy({ group, command }: Station): Promise<number> {
@@ -16,7 +17,7 @@ async function addedBy({ group, command }: Station): Promise<number> {
   return sum;
 }
 
-test.each([3, 5])(
+test.each(SIZES)(
   "in a group of %i, each total is saved in its stated time",
   async (size) => {
     const station = await openStation(stationApp({ size, isCounting: true }));
@@ -42,7 +43,7 @@ test.each([3, 5])(
   IS_RELEASE ? 3_600_000 : undefined,
 );
 
-test.each([3, 5])("in a group of %i, an update and its revert lose nothing of any total", async (size) => {
+test.each(SIZES)("in a group of %i, an update and its revert lose nothing of any total", async (size) => {
   const station = await openStation(stationApp({ size, isCounting: true }));
   const { simulation, site, group, command } = station;
   const isAt = (wanted: string) => () =>

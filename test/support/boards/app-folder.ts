@@ -1,5 +1,5 @@
 /** Folders for the apps that tests write. */
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { digestOf } from "../../../boards/toolchain/cache/cache.ts";
 
@@ -20,4 +20,21 @@ export function createAppFolder(subject: string, parent = APPS): string {
       if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
     }
   }
+}
+
+/** Returns a folder with these files. Every test gets the same one, and so the same build. Nobody removes it. */
+export function sharedAppFolder(files: Readonly<Record<string, string>>): string {
+  const subject = JSON.stringify(files);
+  const folder = join(APPS, `shared-${digestOf([subject]).slice(0, 8)}`);
+  if (existsSync(folder)) return folder;
+  const draft = createAppFolder(subject);
+  try {
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(draft, name), text);
+    renameSync(draft, folder);
+  } catch (error) {
+    rmSync(draft, { recursive: true });
+    // Another process may have been faster.
+    if (!existsSync(folder)) throw error;
+  }
+  return folder;
 }

@@ -1,11 +1,9 @@
 /** A group of pumps at a simulated site, built with the calls that users have. Boards 1 and 2 have a pump. */
-import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 import { createSimulation, type Relay } from "../../../host/exports/testing.ts";
-import { appWriter } from "../boards/written-app.ts";
+import { sharedAppFolder } from "../boards/app-folder.ts";
 
-const write = appWriter();
 const LINES = { pair: "new Uart(8, 9, 19_200)", topic: 'new TopicLine("groups/well")' };
 const WIRING = `parts:
   number: { type: jumpers, first: 2, second: 3, third: 6 }
@@ -45,28 +43,32 @@ export function stationApp({
     "every(60_000, () => { own.add(1); for (const total of totals) total.add(1); });",
     'command("added", {}, () => own.value);',
   ];
-  const path = write(
-    [
-      'import { command, every, Group, jumperNumber, Switch, stored, TopicLine, Uart } from "tardigrade/app";',
-      `const group = new Group("pumps", { size: ${size}, number: jumperNumber(2, 3, 6), line: ${LINES[line].replace("well", topic)} });`,
-      "const duty = group.duty({ canServe: group.number <= 2 });",
-      'const pump = new Switch("pump", 7, { offLevel: "high", duty });',
-      `const totals = [${names}];`,
-      'const AT = { at: { type: "number", min: 0, max: 100 } } as const;',
-      "export function setup() {",
-      ...(isCounting ? counting : settings),
-      'command("saved", AT, ({ at }) => totals[at].saved);',
-      'command("value", AT, ({ at }) => totals[at].value);',
-      "}",
-    ],
-    {
-      language: "typescript",
-      capabilities: ["shadow", "storage", "events", "commands", "pins", line === "pair" ? "uart" : "topics"],
-    },
-  );
-  writeFileSync(join(dirname(path), "wiring.yaml"), WIRING);
-  writeFileSync(join(dirname(path), "tardigrade.yaml"), "site: farm\n");
-  return path;
+  const lines = [
+    'import { command, every, Group, jumperNumber, Switch, stored, TopicLine, Uart } from "tardigrade/app";',
+    `const group = new Group("pumps", { size: ${size}, number: jumperNumber(2, 3, 6), line: ${LINES[line].replace("well", topic)} });`,
+    "const duty = group.duty({ canServe: group.number <= 2 });",
+    'const pump = new Switch("pump", 7, { offLevel: "high", duty });',
+    `const totals = [${names}];`,
+    'const AT = { at: { type: "number", min: 0, max: 100 } } as const;',
+    "export function setup() {",
+    ...(isCounting ? counting : settings),
+    'command("saved", AT, ({ at }) => totals[at].saved);',
+    'command("value", AT, ({ at }) => totals[at].value);',
+    "}",
+  ];
+  const manifest = {
+    name: "trial",
+    version: "1.0.0",
+    language: "typescript",
+    capabilities: ["shadow", "storage", "events", "commands", "pins", line === "pair" ? "uart" : "topics"],
+  };
+  const folder = sharedAppFolder({
+    "app.ts": lines.join("\n"),
+    "app.json": JSON.stringify(manifest),
+    "wiring.yaml": WIRING,
+    "tardigrade.yaml": "site: farm\n",
+  });
+  return join(folder, "app.ts");
 }
 
 /** Returns when a pump runs. The run fails as soon as two pumps run together. */
