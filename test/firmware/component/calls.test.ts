@@ -132,7 +132,9 @@ test("the gateway gets the port's signal", async () => {
 });
 
 test("the app does not start in a program whose start-up code flushes small numbers to zero", async () => {
-  const { printed } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"], ["-ffast-math"]));
+  const { printed } = await started(
+    await hostProgram(files, ["calls.c"], ["gcc", ...RECKLESS, FEW_POSTS], ["-ffast-math"]),
+  );
   expect(printed).toContain("Floating point flushes to zero. Link without -Ofast or -ffast-math.");
 });
 

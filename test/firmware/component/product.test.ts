@@ -1,6 +1,10 @@
 // @module-tag long
+// @module-tag release
 // @needs arm-gcc qemu-arm
-/** The life of a C product without an app at a real gateway: a setting, faults, a new firmware, a bad one, and then an app. */
+/**
+ * The life of a C product without an app at a real gateway: a setting and faults. The hunt and a release go on with a new
+ * firmware, a bad one, and then an app. mcuboot.test.ts has the short cases of those.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
@@ -22,6 +26,7 @@ import {
 } from "../../support/component/product.ts";
 import { folderWith } from "../../support/folder-with.ts";
 import { ended, MAIN } from "../../support/processes.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { KEY_PEM } from "../../support/updates/releases.ts";
 
 const WITHOUT_APP = { hasApp: false };
@@ -78,7 +83,9 @@ async function siteWith(product: Product, stack: AsyncDisposableStack) {
 
 const filesOf = ({ bin, elf }: ProductFirmware): string[] => ["--firmware", bin, "--symbols", elf];
 
-test("a C product reports its faults at their lines, takes a new firmware, and leaves a bad one", {
+const UPDATES = IS_HUNT ? ", takes a new firmware, and leaves a bad one" : "";
+
+test(`a C product reports its faults at their lines${UPDATES}`, {
   timeout: 600_000,
 }, async () => {
   await using stack = new AsyncDisposableStack();
@@ -125,6 +132,8 @@ test("a C product reports its faults at their lines, takes a new firmware, and l
     `called by defrost() at ${placeIn("moves")}\n    called by control() at ${placeIn("defrosts")}`,
   );
   await expectCrash("bad pointer", `at ${placeIn("opens")}, in control()`);
+  expect(product.get("misuses")).toBe(0);
+  if (!IS_HUNT) return;
 
   const foreign = await productFirmware("3.2.0", { ...WITHOUT_APP, name: "oven" });
   expect(await update(await release("--firmware", foreign.bin), "--force")).toContain(

@@ -1,16 +1,20 @@
 /** Builds a user's program around an exported component, for this machine or for one of QEMU's. */
 import { readdirSync, readFileSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { cacheFolder, digestOf } from "../../../boards/toolchain/cache/cache.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/to-c/tools.ts";
 import { MPS2_COMMAND } from "../boards/qemu-board.ts";
 import { cachedOnce } from "../build-once.ts";
+import { byTier } from "../tier.ts";
 
 export const FIXTURES = join(import.meta.dirname, "../../fixtures/component");
 /** A user's project may well treat these warnings as errors. */
 export const STRICT = ["-Wall", "-Wextra", "-Wshadow", "-Wdouble-promotion", "-Werror"];
+
+/** With -Os, a build takes several seconds longer. */
+const OPTIMIZATION = byTier({ short: "-Og", hunt: "-Os" });
 
 const ARM = { prefix: "arm-none-eabi-", start: "0x21000000", drivers: "cortex-m3.c" } as const;
 const RISC_V = {
@@ -52,7 +56,7 @@ export async function machineImage(
   const project = `cmake_minimum_required(VERSION 3.13)
 set(CMAKE_SYSTEM_NAME Generic)
 set(CMAKE_C_COMPILER ${prefix}gcc)
-set(CMAKE_C_FLAGS "${[...flags, ...STRICT, "-Os"].join(" ")}")
+set(CMAKE_C_FLAGS "${[...flags, ...STRICT, OPTIMIZATION].join(" ")}")
 set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
 project(program C)
 add_subdirectory(component)
@@ -100,7 +104,7 @@ export async function bareImage(
 
 /**
  * Returns the path of a program for this machine. It is compiled without the component's build file, so that
- * `flags` are the only ones.
+ * `flags` are the only ones. Programs with the same flags share the component's objects.
  */
 export async function hostProgram(
   files: ComponentFiles,
@@ -108,11 +112,15 @@ export async function hostProgram(
   [compiler, ...flags]: readonly [string, ...string[]],
   linkFlags: readonly string[] = [],
 ): Promise<string> {
-  const key = keyOf(files, [...fixtures, compiler, ...flags, "/", ...linkFlags].join(" "));
+  const objectsKey = keyOf(files, [compiler, ...flags].join(" "));
+  const key = digestOf([objectsKey, ...fixtures, "/", ...linkFlags]);
   await cachedOnce(key, [], async (folder) => {
-    await writeComponent(folder, files);
-    const sources = [...files.keys()].filter((path) => path.endsWith(".c"));
-    await run(compiler, [...STRICT, ...flags, "-c", ...sources], folder);
+    await cachedOnce(objectsKey, [], async (own) => {
+      await writeComponent(own, files);
+      const sources = [...files.keys()].filter((path) => path.endsWith(".c"));
+      await run(compiler, [...STRICT, ...flags, "-c", ...sources], own);
+    });
+    await cp(join(cacheFolder(), objectsKey), folder, { recursive: true });
     const objects = readdirSync(folder).filter((name) => name.endsWith(".o"));
     const inputs = ["-Iinclude", "-O1", ...fixtures.map((name) => join(FIXTURES, name)), ...objects];
     await run(compiler, [...STRICT, ...inputs, ...linkFlags, "-o", "program", "-lm", "-pthread"], folder);
