@@ -7,7 +7,7 @@ import { isTardigradeError } from "../../../protocols/error.ts";
 import { huntPaxos, PLANTED_PAXOS } from "../../support/paxos/planted.ts";
 import { type Flight, Stage } from "../../support/paxos/stage.ts";
 import { storm } from "../../support/paxos/storm.ts";
-import { IS_HUNT, seedsByTier } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedsByTier } from "../../support/tier.ts";
 
 const SEEDS = seedsByTier({ short: 15, hunt: 500 });
 /** A decided value that a restart left uncommitted; a change of the members that collides in a fast round. */
@@ -42,7 +42,7 @@ test("a message that is cut short or has bytes changed is refused or taken, and 
   const flights: Flight[] = [];
   for (let seed = 1; flights.length < 100; seed += 1) flights.push(...storm(seed, { isFast: true }).flights);
   const outcomes = { refused: 0, taken: 0 };
-  for (let life = 0; life < 100; life += 1) {
+  for (let life = 0; life < byTier({ short: 30, hunt: 100 }); life += 1) {
     const stage = new Stage({ nodes: 7, isFast: true });
     for (const { to, message } of flights) {
       const { node } = stage.seat(to);

@@ -1,14 +1,15 @@
 // @module-tag slow
+// @module-tag release
 /** A build for a debugger keeps its variables longer, and must still compute the same. */
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
+import { byTier } from "../../support/tier.ts";
+import { Comparison } from "../../support/typescript/compare.ts";
+import { SUITES, sourceOf } from "../../support/typescript/suites.ts";
 
-const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
+/** The short form has assignments, and variables that live across an `await`. */
+const NAMES = byTier({ short: ["assignments.ts", "promises.ts"], hunt: SUITES });
 
-test.each(SUITES)("%s: a build for a debugger shows what Node shows", { timeout: 240_000 }, async (name) => {
-  const source = readFileSync(join(FIXTURES, name), "utf8");
-  using comparison = new Comparison(source, { isDraft: true, isDebug: true, collectsAlways: true });
+test.each(NAMES)("%s: a build for a debugger shows what Node shows", { timeout: 240_000 }, async (name) => {
+  using comparison = new Comparison(sourceOf(name), { isDraft: true, isDebug: true, collectsAlways: true });
   expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
 });

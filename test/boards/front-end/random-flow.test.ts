@@ -5,13 +5,17 @@
  * shown.
  */
 import { describe, expect, test } from "vitest";
-import { seedsByTier } from "../../support/tier.ts";
+import { byTier, seedsByTier } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { type FlowSubject, flowModule } from "../../support/typescript/random-flow.ts";
 
 const SEEDS = seedsByTier({ short: 1, hunt: 20 });
 /** One wrong type changes how a whole app is compiled, so a program that may have one runs alone. */
-const PROGRAMS: Readonly<Record<FlowSubject, number>> = { locals: 12, narrowings: 1, "wider objects": 1 };
+const PROGRAMS: Readonly<Record<FlowSubject, number>> = {
+  locals: byTier({ short: 4, hunt: 12 }),
+  narrowings: 1,
+  "wider objects": 1,
+};
 
 describe.each(Object.keys(PROGRAMS) as FlowSubject[])("random programs about %s", (subject) => {
   test.each(SEEDS)("show what Node shows, with seed %i", { timeout: 300_000 }, async (seed) => {

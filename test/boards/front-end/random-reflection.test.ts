@@ -2,7 +2,7 @@
 // @module-tag checked
 /** Random programs that look into objects give on a board what they give in Node, or throw where the manual says so. */
 import { expect, test } from "vitest";
-import { seedsByTier } from "../../support/tier.ts";
+import { byTier, seedsByTier } from "../../support/tier.ts";
 import { Comparison, type Shown } from "../../support/typescript/compare.ts";
 import { reflectionModule } from "../../support/typescript/random-reflection.ts";
 
@@ -23,7 +23,7 @@ test.each(SEEDS.flatMap((seed) => [["construction", seed] as const, ["attributes
   "%s from seed %i show what Node shows",
   LONG,
   async (kind, seed) => {
-    const { expected, shown } = await run(reflectionModule(kind, seed, 12));
+    const { expected, shown } = await run(reflectionModule(kind, seed, byTier({ short: 4, hunt: 12 })));
     expect(shown).toEqual(expected);
   },
 );
@@ -32,7 +32,7 @@ test.each(SEEDS)(
   "computed keys from seed %i give Node's result, or throw for a member that Node finds",
   LONG,
   async (seed) => {
-    const source = reflectionModule("computed keys", seed, 40);
+    const source = reflectionModule("computed keys", seed, byTier({ short: 12, hunt: 40 }));
     const { expected, shown } = await run(source);
     for (const [name, lines] of Object.entries(expected)) {
       const [inNode, onBoard] = [outcomesOf(lines), outcomesOf(shown[name] ?? [])];

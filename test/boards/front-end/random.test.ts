@@ -70,7 +70,7 @@ test(`long-running programs from seed ${SEED} show the same after many turns`, L
 );
 
 test(`operations treat ill-typed input from seed ${seedOr(0)} as Node does`, LONG, () =>
-  compareDraft(illTypedModule(seedOr(0), 0, byTier({ short: 30, hunt: OPERATIONS.length }), 25)),
+  compareDraft(illTypedModule(seedOr(0), 0, byTier({ short: 12, hunt: OPERATIONS.length }), 25)),
 );
 
 const OPTIMIZED: Readonly<Record<string, () => Promise<void>>> = {

@@ -26,7 +26,7 @@ describe.each(SUBJECT_NAMES)("random programs about %s", (subject) => {
   // A string keeps its spare room only until the next collection.
   test.each(SEEDS)("show what Node shows, with seed %i", LONG, async (seed) => {
     for (const collectsAlways of subject === "texts" || subject === "characters" ? [true, false] : [true]) {
-      const count = Math.ceil(PROGRAMS[subject] / byTier({ short: 4, hunt: 1 }));
+      const count = Math.ceil(PROGRAMS[subject] / byTier({ short: 12, hunt: 1 }));
       const source = representationModule(subject, 1 + count * (seed - 1), count);
       using comparison = new Comparison(source, { isDraft: true, collectsAlways });
       const expected = await comparison.inNode();

@@ -5,7 +5,7 @@ import { byTier, seedsByTier } from "../../support/tier.ts";
 import { CrashingCases } from "../../support/typescript/crash-lines.ts";
 import { crashModule } from "../../support/typescript/random-crashes.ts";
 
-const PROGRAMS = 10;
+const PROGRAMS = byTier({ short: 4, hunt: 10 });
 const FORMS = byTier({
   short: [
     ["pico", false],
@@ -18,7 +18,7 @@ const FORMS = byTier({
   ] as const,
 });
 
-test.each(seedsByTier({ short: 2, hunt: 6 }))(
+test.each(seedsByTier({ short: 1, hunt: 6 }))(
   "the crashes of seed %i name Node's lines",
   { timeout: 300_000 },
   async (seed) => {
