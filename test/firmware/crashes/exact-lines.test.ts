@@ -1,6 +1,8 @@
 // @module-tag slow
+// @module-tag release
 /** Crashes that Node cannot show, or in which the optimizer has merged code, have an exact line or none. */
 import { expect, test } from "vitest";
+import { BOARDS_BY_TIER } from "../../support/boards/tier-boards.ts";
 import { CrashingCases } from "../../support/typescript/crash-lines.ts";
 
 const SOURCE = `import { sleep } from "tardigrade/app";
@@ -51,7 +53,8 @@ const linesOf = (comment: string): number[] =>
   SOURCE.split("\n").flatMap((line, at) => (line.endsWith(`// ${comment}`) ? at + 1 : []));
 const place = (comment: string): string => `cases.ts:${linesOf(comment)[0]}`;
 
-test.each(["virtual", "pico"] as const)("on the board %s", { timeout: 300_000 }, async (board) => {
+// pico.test.ts and random-lines.test.ts have the short cases of machine code.
+test.each(BOARDS_BY_TIER)("on the board %s", { timeout: 300_000 }, async (board) => {
   using cases = new CrashingCases(SOURCE, 7);
   const [tank, pump, hang, overflow, even, odd, timedOut] = await cases.onBoard(
     board,

@@ -1,9 +1,11 @@
 // @module-tag slow
+// @module-tag release
 /** Each way in which an emulated Pico can stop gives one right record at a real gateway. */
 import { describe, expect, test } from "vitest";
 import { frameText } from "../../../host/model/wording/crashes.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { DEVICE } from "../../support/gateway/serial-world.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { type Choice, CRASHING_APP, CrashWorld, lineOf } from "../../support/updates/crash-world.ts";
 
 const app = await builtApp(CRASHING_APP);
@@ -68,7 +70,9 @@ describe.each([
   { isAway: false, where: "with a gateway" },
   { isAway: true, where: "while the gateway is away" },
 ])("$where", ({ isAway }) => {
-  test.each(STORIES)("%s gives one record", async (_, happen, expected) => {
+  // A hang takes the emulator ten seconds, and a later test has one in an outage.
+  const stories = STORIES.filter(([, , { reason }]) => IS_HUNT || !isAway || reason !== "hang");
+  test.each(stories)("%s gives one record", async (_, happen, expected) => {
     if (isAway) line.unplug();
     await clock.advance(1000);
     const startMs = clock.wallMs();
@@ -104,5 +108,10 @@ test("the log has one entry for each crash, and the same crashes are one group",
   const { entries } = world.gateway.logs({ device: DEVICE, text: "does not answer", limit: 100 });
   expect(entries.map(({ name }) => name)).toEqual(["APP_TRAP", "APP_TRAP", "APP_TRAP"]);
   const groups = world.gateway.crashes().crashes.map(({ reason, count }) => `${reason} ${count}`);
-  expect(groups.sort()).toEqual(["exception 4", "hang 3", "out-of-memory 2", "stack-overflow 2"]);
+  expect(groups.sort()).toEqual([
+    "exception 4",
+    `hang ${IS_HUNT ? 3 : 2}`,
+    "out-of-memory 2",
+    "stack-overflow 2",
+  ]);
 });

@@ -62,7 +62,7 @@ test("a copy that lost a block restarts nothing, and after a power cut the board
   const { base, app } = await nativeBuild(GREENHOUSE);
   const pages = Math.ceil(base.bytes.length / 256);
   const appAt = all.length - Math.ceil(app.bytes.length / 4096) * 16;
-  for (let lost = 0; lost < all.length; lost += byTier({ short: 13, hunt: 1 })) {
+  for (let lost = 0; lost < all.length; lost += byTier({ short: 37, hunt: 1 })) {
     const flash = new Uint8Array(PICO.flash.bytes).fill(0xff);
     const drive = new BootDrive(flash);
     for (const [at, block] of all.entries()) if (at !== lost) expect(drive.write(block)).toBe(false);

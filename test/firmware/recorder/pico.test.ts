@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** Bugs crash an emulated Pico after a while. A real gateway gets each recording, which then replays to the same place. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,6 +12,7 @@ import { storyText } from "../../../host/develop/replay/story.ts";
 import { variablesAtEnd } from "../../../host/develop/replay/variables.ts";
 import { createAppFolder } from "../../support/boards/app-folder.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { BUGS } from "../../support/updates/recorded-bugs.ts";
 import { LOGGER_APP, placeOf, RECORDED_APP, RecorderWorld } from "../../support/updates/recorder-world.ts";
 
@@ -43,11 +45,14 @@ test.each(BUGS)("$name replays to its line", { timeout: 300_000 }, async (bug) =
   expect(crash ?? "none").toContain(bug.isReproduced ? `${place},` : "none");
 });
 
-test.each([
+/** The emulator needs ten seconds or more for each hang, because it runs until the watchdog ends it. */
+const LOADERS = [
   { board: "pico", layout: "large" },
   { board: "pico2", layout: "classic" },
   { board: "pico2", layout: "large" },
-] as const)(
+] as const;
+
+test.each(LOADERS.filter(({ board }) => IS_HUNT || board === "pico"))(
   "the recording of a hang outlasts the loader of a $board in the $layout layout",
   async ({ board, layout }) => {
     await using stack = new AsyncDisposableStack();

@@ -74,7 +74,7 @@ async function built(seed: number): Promise<BuiltApp> {
   );
 }
 
-test.each(seedsByTier({ short: [5, 10], hunt: 20 }))(
+test.each(seedsByTier({ short: [5], hunt: 20 }))(
   "the app from seed %i",
   { timeout: 600_000 },
   async (seed) => {

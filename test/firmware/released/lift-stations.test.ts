@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** The life of a product with two hardware revisions, whose units were flashed with three versions of Tardigrade. */
 import { expect, test } from "vitest";
 import { LiftFleet, PICO, STATIONS } from "../../support/updates/lift-fleet.ts";

@@ -67,7 +67,8 @@ describe.each(VERSIONS)("version %s", (version) => {
     },
   );
 
-  test.each(UPDATED_BOARDS)(
+  // The short form has the oldest and the newest base. updates/crash-loops.test.ts updates one in between.
+  test.runIf(IS_HUNT || version === VERSIONS[0] || version === VERSIONS.at(-1)).each(UPDATED_BOARDS)(
     "a %s delivers its backlog, runs today's update and rolls back",
     async (board) => {
       const world = await UpdateWorld.withPico({

@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag release
 /** An app with full large tables against a real gateway: on an emulated Pico, on virtual boards, and in a user's test. */
 import { hash } from "node:crypto";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -15,6 +16,7 @@ import type { Value } from "../../../protocols/messages.generated.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { KEY, releaseOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -114,57 +116,65 @@ test("a rollout refuses firmware without room, unless the release brings its own
   expect(whyNot({ ...older, board: "pico" })).toMatch(/layout/);
 });
 
-test("an enrolled Pico sends its tables through the sealed link", { timeout: 600_000 }, async () => {
-  const code = "c0de".repeat(8);
-  const build = enrolling(PICO, await buildNative(PICO, app, { key: KEY.publicKey }), code);
-  const world = await UpdateWorld.withPico({ flash: flashOf(PICO, build) }, async (own) => {
-    const parts = {
-      disk: own.disk.mount(),
-      clock: own.clock,
-      random: own.random,
-      shared: undefined,
-      closers: [],
-    };
-    const enrolment = await own.settle(openEnrolment({ token: "ours", except: [] }, parts));
-    await own.settle(enrolment.registry.addCode(hash("sha256", Buffer.from(code, "hex"))));
-    return { enrolment };
-  });
-  await setAll(world);
-  await expectWhole(world);
-});
-
-test("a site of three nodes applies rules to it, and keeps it through a failover", {
-  timeout: 600_000,
-}, async () => {
-  const simulation = createSimulation();
-  onTestFinished(() => simulation.close());
-  const site = await simulation.addSite("test/fixtures/apps/large-meter/site.yaml", { nodes: 3 });
-  await site.addBoard("meter", APP, { analog: () => 0 });
-  await simulation.pass("20s");
-  await site.request("shadow/set", { device: "meter", desired: { ...SETTINGS, relay8: true } });
-  await site.request("command", { device: "meter", name: "test8", args: { amperes: 99 } });
-  await simulation.pass("10s");
-  const alerts = () =>
-    JSON.stringify(
-      site.gateway
-        .alerts()
-        .filter(({ clearedMs }) => clearedMs === undefined)
-        .map(({ id }) => id),
-    );
-  expect(alerts()).toMatch(/(?=.*overloaded)(?=.*powered)/);
-
-  site.inject("power cut", { at: site.ownerOf("meter") });
-  await simulation.pass("2m");
-  await site.request("shadow/set", { device: "meter", desired: { limit8: 40 } });
-  await simulation.pass("5s");
-  for (const { gateway } of site.nodes.filter(({ isRunning }) => isRunning)) {
-    expect(gateway.shadow("meter").reported).toMatchObject({ ...SETTINGS, limit8: 40 });
-    expect(gateway.device("meter")?.metrics.at(-1)).toMatchObject({
-      label: "Cellar temperature",
-      value: 87.25,
+test.runIf(IS_HUNT)(
+  "an enrolled Pico sends its tables through the sealed link",
+  { timeout: 600_000 },
+  async () => {
+    const code = "c0de".repeat(8);
+    const build = enrolling(PICO, await buildNative(PICO, app, { key: KEY.publicKey }), code);
+    const world = await UpdateWorld.withPico({ flash: flashOf(PICO, build) }, async (own) => {
+      const parts = {
+        disk: own.disk.mount(),
+        clock: own.clock,
+        random: own.random,
+        shared: undefined,
+        closers: [],
+      };
+      const enrolment = await own.settle(openEnrolment({ token: "ours", except: [] }, parts));
+      await own.settle(enrolment.registry.addCode(hash("sha256", Buffer.from(code, "hex"))));
+      return { enrolment };
     });
-  }
-});
+    await setAll(world);
+    await expectWhole(world);
+  },
+);
+
+test.runIf(IS_HUNT)(
+  "a site of three nodes applies rules to it, and keeps it through a failover",
+  {
+    timeout: 600_000,
+  },
+  async () => {
+    const simulation = createSimulation();
+    onTestFinished(() => simulation.close());
+    const site = await simulation.addSite("test/fixtures/apps/large-meter/site.yaml", { nodes: 3 });
+    await site.addBoard("meter", APP, { analog: () => 0 });
+    await simulation.pass("20s");
+    await site.request("shadow/set", { device: "meter", desired: { ...SETTINGS, relay8: true } });
+    await site.request("command", { device: "meter", name: "test8", args: { amperes: 99 } });
+    await simulation.pass("10s");
+    const alerts = () =>
+      JSON.stringify(
+        site.gateway
+          .alerts()
+          .filter(({ clearedMs }) => clearedMs === undefined)
+          .map(({ id }) => id),
+      );
+    expect(alerts()).toMatch(/(?=.*overloaded)(?=.*powered)/);
+
+    site.inject("power cut", { at: site.ownerOf("meter") });
+    await simulation.pass("2m");
+    await site.request("shadow/set", { device: "meter", desired: { limit8: 40 } });
+    await simulation.pass("5s");
+    for (const { gateway } of site.nodes.filter(({ isRunning }) => isRunning)) {
+      expect(gateway.shadow("meter").reported).toMatchObject({ ...SETTINGS, limit8: 40 });
+      expect(gateway.device("meter")?.metrics.at(-1)).toMatchObject({
+        label: "Cellar temperature",
+        value: 87.25,
+      });
+    }
+  },
+);
 
 describe("in a user's test", () => {
   test("the last commands have their arguments and forms, and the longest strings are reported", async () => {

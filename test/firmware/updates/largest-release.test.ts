@@ -13,11 +13,12 @@ import { builtApp } from "../../support/boards/board-rig.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { APP, KEY } from "../../support/updates/releases.ts";
 
+const app = await builtApp(APP);
+const noise = hash("shake128", "seed", { outputLength: 0.95 * 4e6, outputEncoding: "base64" });
+const padded = { ...app, names: [...app.names, noise], manifest: { ...app.manifest, version: "9.0.0" } };
+const file = await makeRelease(padded, { key: KEY, sequence: 1, boards: ["virtual"], settleMs: 600 });
+
 test.each([1, 3])("a site of size %i installs it, and still has it on a new disk", async (nodes) => {
-  const app = await builtApp(APP);
-  const noise = hash("shake128", "seed", { outputLength: 0.95 * 4e6, outputEncoding: "base64" });
-  const padded = { ...app, names: [...app.names, noise], manifest: { ...app.manifest, version: "9.0.0" } };
-  const file = await makeRelease(padded, { key: KEY, sequence: 1, boards: ["virtual"], settleMs: 600 });
   expect(file.length).toBeGreaterThan(0.9 * RELEASE_BYTES_MAX);
   const path = join(scratchFolder(), "large.wasm");
   writeFileSync(path, file);

@@ -1,4 +1,4 @@
-/** Runs the first apps that a new user meets through an outage of a day. */
+/** Runs the first apps that a new user meets through an outage, which lasts a day unless a test shortens it. */
 import assert from "node:assert/strict";
 import { expect } from "vitest";
 import { Bme280 } from "../../../boards/parts/bme280.ts";
@@ -29,9 +29,10 @@ export const FIRST_APPS = [
   },
 ];
 
-/** Returns a function that fails unless the gateway has each reading of the day once, and at its own time. */
+/** Returns a function that fails unless the gateway has each reading of the outage once, and at its own time. */
 export function judgeOfDayOffline(
   board: "virtual" | "pico",
+  outageMs = DAY_MS,
 ): (app: (typeof FIRST_APPS)[number]) => Promise<void> {
   const write = appWriter();
   return async ({ source, manifest, parts, metric, periodMs }) => {
@@ -41,11 +42,11 @@ export function judgeOfDayOffline(
     await clock.advance("20s");
     const cutMs = clock.nowMs;
     await unit.cutLink();
-    await clock.advance(DAY_MS);
+    await clock.advance(outageMs);
     await unit.restoreLink();
     const timesMs = gateway.readings(metric).map(({ timeMs }) => timeMs);
     expect(timesMs[0]).toBeLessThan(cutMs);
-    expect(timesMs.at(-1)).toBeGreaterThan(cutMs + DAY_MS - periodMs);
+    expect(timesMs.at(-1)).toBeGreaterThan(cutMs + outageMs - periodMs);
     for (let at = 1; at < timesMs.length; at += 1) {
       const stepMs = (timesMs[at] as number) - (timesMs[at - 1] as number);
       assert.ok(Math.abs(stepMs - periodMs) < 500, `reading ${at} follows after ${stepMs} ms`);
