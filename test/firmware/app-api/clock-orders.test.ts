@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag release
 /** The long orders of clock-steps.test.ts, and the same board with a real gateway and on an emulated Pico. */
 import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,13 +10,16 @@ import { buildApp } from "../../../boards/toolchain/build.ts";
 import { createSimulation } from "../../../host/exports/testing.ts";
 import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { APP, SETUPS, wrongOrders } from "../../support/boards/clock-stories.ts";
+import { byTier } from "../../support/tier.ts";
+
+const EVENTS_MAX = byTier({ short: 3, hunt: 4 });
 
 // An order that ends with "time passes" is one of the shorter ones.
 test.each(SETUPS)(
-  "every order of up to four events keeps the true times: %j",
+  `every order of up to ${EVENTS_MAX} events keeps the true times: %j`,
   { timeout: 600_000 },
   async (setup) => {
-    expect(await wrongOrders(setup, 4)).toEqual([]);
+    expect(await wrongOrders(setup, EVENTS_MAX)).toEqual([]);
   },
 );
 

@@ -1,5 +1,9 @@
-// @module-tag long
-/** The switches follow the reference through every sequence of four events, and in their other builds. */
+// @module-tag slow
+// @module-tag release
+/**
+ * The switches follow the reference through sequences of four events, and in their other builds. The hunt and a release
+ * play every sequence, and `--all` a sample.
+ */
 
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
@@ -16,15 +20,19 @@ import {
   sequencesOf,
   virtualJudge,
 } from "../../support/switch/sequences.ts";
+import { byTier } from "../../support/tier.ts";
 
 const LONG = { timeout: 240_000 };
+/** The short stride shares no factor with the count of events, so each event comes at each place. */
+const STRIDE = byTier({ short: 17, hunt: 1 });
 const differencesIn = await virtualJudge(await builtApp(APP));
+const sampleOf = (length: number) => sequencesOf(length).filter((_, at) => at % STRIDE === 0);
 
 test.each(EVENTS)(
-  "every sequence of four events that begins with %s does what a person expects",
+  "sequences of four events that begin with %s do what a person expects",
   LONG,
   async (first) => {
-    expect(await differencesIn(sequencesOf(3).map((rest) => [first, ...rest]))).toEqual([]);
+    expect(await differencesIn(sampleOf(4).filter(([event]) => event === first))).toEqual([]);
   },
 );
 
@@ -32,7 +40,7 @@ test("the smallest form does the same", LONG, async () => {
   const judge = await virtualJudge(
     await buildApp({ path: APP, board: "virtual", isDraft: true, isSmallest: true }),
   );
-  expect(await judge(sequencesOf(3))).toEqual([]);
+  expect(await judge(sampleOf(3))).toEqual([]);
 });
 
 test.each<SwitchEvent[]>([

@@ -1,13 +1,18 @@
-// @module-tag long
-/** Every app with a load that the manual's first path and the examples show is safe as it is written. */
+// @module-tag slow
+// @module-tag release
+/**
+ * Every app with a load that the manual's first path and the examples show is safe as it is written. `--all` runs the
+ * apps of the pages, and the hunt and a release add those that have a folder.
+ */
 import { test } from "vitest";
 import { judgeOfPins, shownApps } from "../../support/boards/shown-apps.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const judge = judgeOfPins();
 
 // first-app.test.ts has the first.
-test.each(shownApps().slice(1))(
-  "$name is safe through a dead sensor, an outage and a crash",
-  { timeout: 240_000 },
-  judge,
-);
+const APPS = shownApps()
+  .slice(1)
+  .filter(({ path }) => IS_HUNT || path === undefined);
+
+test.each(APPS)("$name is safe through a dead sensor, an outage and a crash", { timeout: 240_000 }, judge);
