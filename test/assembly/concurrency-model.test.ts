@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Adaptive limits beside a slow one that keeps a window's samples in a list; whole numbers, as the fixed
  * point has them.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Modules that devices link and the host's core does not export: pools, windows of any size, and the counters
  * in the structs.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Every struct begins as its module draws it, whatever lay in the memory before, and nothing behind it is
  * touched: others (host/core, the firmware, a crash log's reader) read fields where the drawings say.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Samplers beside slow models in BigInt, over random trace ids. */
 import assert from "node:assert/strict";
 import * as fc from "fast-check";

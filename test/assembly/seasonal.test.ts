@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The seasonal baseline beside a slow model that keeps every reading of a visit, in doubles. */
 import assert from "node:assert/strict";
 import * as fc from "fast-check";

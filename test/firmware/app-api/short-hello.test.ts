@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A wake-up says only what has changed, and the gateway knows all the same what the board would have said. */
 import { expect, test } from "vitest";
 import { apiAppWriter } from "../../support/typescript/app-api.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A driver asks a part that speaks in lines, and the simulated part answers. */
 import { expect, test } from "vitest";
 import { SerialDevice } from "../../../host/exports/testing.ts";

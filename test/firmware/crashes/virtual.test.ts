@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The life of an app that crashes, on a virtual board at a real gateway. pico.test.ts tries machine code. */
 import { expect, test } from "vitest";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";

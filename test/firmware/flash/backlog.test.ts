@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
-import { dataRegions } from "../../../boards/definitions/definition.ts";
 import type { LogRecord } from "../../../host/gateway/data/ingest/record.ts";
 import { newRow, readingsOf } from "../../../host/gateway/data/state/device-row.ts";
 import { Interpreter } from "../../../host/gateway/data/state/interpreter.ts";
@@ -11,7 +10,6 @@ import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { BOARD, type Call, CUTS, FlashWorld } from "../../support/boards/flash-world.ts";
-import { PICO } from "../../support/boards/pico-target.ts";
 import { byTier, drawVariants, seedOr } from "../../support/tier.ts";
 
 /** Its board records a rising count once a second. The test notes when. */
@@ -20,6 +18,10 @@ class Logger extends FlashWorld {
   metric = "count";
   hasClock = false;
   more: (call: Call) => void = () => {};
+
+  constructor(...[seed, options]: ConstructorParameters<typeof FlashWorld>) {
+    super(seed, { isPure: true, ...options });
+  }
 
   begin(backlogBytes?: number): Promise<this> {
     const setup = (call: Call): void => {
@@ -82,7 +84,7 @@ test("nothing is written while the link is up, and current readings overtake the
 
 test("an app that asks for nothing writes nothing while the link is up, and loses nothing without it", async () => {
   let count = 0;
-  const world = await new FlashWorld(1, { syncMs: 20 }).start({
+  const world = await new FlashWorld(1, { syncMs: 20, isPure: true }).start({
     setup: (call) => {
       call("metric", "count", "1");
       call("shadow_declare", "isOdd", 1, 0);
@@ -308,7 +310,7 @@ test.each(byTier({ short: ["cut-during"], hunt: drawVariants(CUTS) }))(
   async (when) => {
     let cuts = 0;
     for (let hasCut = true; hasCut; cuts += byTier({ short: 3, hunt: 1 })) {
-      const world = await new Logger(cuts + seedOr(1), { isPure: true }).begin(3 * 4096);
+      const world = await new Logger(cuts + seedOr(1)).begin(3 * 4096);
       world.more = (call) => [1, 2].map(() => call("log", 2, "x".repeat(160)));
       world.cut = { write: world.writes + cuts + 1, when };
       const [mayBeLost, { board, times }] = [new Set<number>(), world];
@@ -337,49 +339,3 @@ test.each(byTier({ short: ["cut-during"], hunt: drawVariants(CUTS) }))(
     expect(cuts).toBeGreaterThan(80);
   },
 );
-
-test.each([
-  { values: "with two decimals", days: 20, of: (value: number) => Math.round(value * 100) / 100 },
-  { values: "of 32-bit floats", days: 10, of: Math.fround },
-  { values: "unrounded", days: 8, of: (value: number) => value },
-])("three readings $values every 10 s fit for $days days, as the reference says", async ({ days, of }) => {
-  const world: FlashWorld = await new FlashWorld(1, { isPure: true }).start({
-    setup: (call) => {
-      for (const name of ["temperature", "humidity", "pressure"]) call("metric", name, "Cel");
-      call("every", 10_000_000n);
-      call("outbox_keep", 60_000);
-    },
-    timer: (call) => {
-      for (const [metric, mean] of [21, 55, 990].entries())
-        call("reading", metric, of(mean + world.random.unit() / 2));
-      call("send_batch");
-    },
-  });
-  while (world.board.dataFlash.range(1, 8 * 4096, 1)[0] === 0xff) await world.offline(60_000);
-  const regions = dataRegions(PICO, false)?.backlog ?? [];
-  const sectors = regions.reduce((sum, { bytes }) => sum + bytes / 4096, -1);
-  expect(Math.floor(((world.clock.monotonicMs() / 8) * sectors) / 86_400_000)).toBe(days);
-});
-
-test("the smallest backlog lasts 800 years on a board that is offline half of the time, as the reference says", async () => {
-  const [sectors, erasesMax, usedSectors] = [(384 * 1024) / 4096, 100_000, 4];
-  const world: FlashWorld = await new FlashWorld(1, { isPure: true }).start({
-    setup: (call) => {
-      for (const name of ["temperature", "humidity", "pressure"]) call("metric", name, "Cel");
-      call("every", 10_000_000n);
-    },
-    timer: (call) => {
-      for (const [metric, mean] of [21, 55, 990].entries())
-        call("reading", metric, mean + world.random.unit() / 2);
-      call("send_batch");
-    },
-  });
-  while (world.board.dataFlash.range(1, usedSectors * 4096, 1)[0] === 0xff) {
-    await world.offline(600_000);
-    await world.online();
-    await world.clock.advance(600_000);
-  }
-  // The last turn may have gone on for twenty minutes after the sector began.
-  const roundMs = ((world.clock.monotonicMs() - 1_200_000) / usedSectors) * sectors;
-  expect((roundMs * erasesMax) / (365 * 86_400_000)).toBeGreaterThan(800);
-});

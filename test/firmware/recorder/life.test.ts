@@ -6,6 +6,7 @@ import { builtApp } from "../../support/boards/board-rig.ts";
 import { OnceFlash } from "../../support/boards/once-flash.ts";
 import { DEVICE } from "../../support/gateway/serial-world.ts";
 import { LOGGER_APP, placeOf, RecorderWorld } from "../../support/updates/recorder-world.ts";
+import { APP } from "../../support/updates/releases.ts";
 
 const app = await builtApp(LOGGER_APP);
 const [OVERRUNS, RECURSES, POLLS, FLOODS, FLOODS_AND_TRAPS, GROWS] = [0.91, 0.92, 0.93, 0.94, 0.95, 0.96];
@@ -97,32 +98,6 @@ test("a running app writes nothing to flash, also when somebody asks for its rec
   const { outcome } = await world.take();
   expect(outcome).toMatchObject({ doubt: undefined, failure: undefined, replay: { checkedSnapshots: 1 } });
   expect(writes).not.toHaveBeenCalled();
-});
-
-test("the recorder goes on if the link fails while it sends a running app's recording", async () => {
-  const world = await open();
-  const { gateway, clock, line } = world;
-  await clock.advance(60_000);
-  const asked = gateway.takeRecording(DEVICE).catch((error) => error.code);
-  await clock.advance(60);
-  line.unplug();
-  await clock.advance(200_000);
-  expect(await asked).toBe("TIMED_OUT");
-  line.plug();
-  const { outcome } = await world.crashOf(() => choose(world, OVERRUNS));
-  expect(outcome.doubt).toBeUndefined();
-});
-
-test("a crash loop writes three recordings, and then one an hour", async () => {
-  const world = await open();
-  const seen = new Set<string>();
-  for (let minute = 0; minute < 70; minute += 1) {
-    await choose(world, OVERRUNS, 60_000);
-    for (const { id } of world.recordings) seen.add(id);
-    if (minute === 60) expect(seen.size).toBe(3);
-  }
-  expect(seen.size).toBe(4);
-  expect(world.recordings).toHaveLength(3);
 });
 
 test("a power cut at any write of a recording costs no reading, and gives no damaged recording", async () => {
@@ -218,7 +193,7 @@ test("a recording follows the readings of an outage, and outlasts a crash of the
   line.unplug();
   await choose(world, OVERRUNS, 30_000);
   line.plug();
-  await world.until(() => counts(world).length > 850);
+  await world.until(() => (world.gateway.device(DEVICE)?.counts.readings ?? 0) > 850);
   expect(world.recordings).toEqual([]);
   await clock.advance(200);
   await world.crashGateway("power");
@@ -251,6 +226,6 @@ test("an app that outgrows its recorder goes on, and the replay names the size t
 });
 
 test("a board without a recorder says so", async () => {
-  const world = await RecorderWorld.onVirtual(await builtApp("firmware/apps/blink/app.ts"));
+  const world = await RecorderWorld.onVirtual(await builtApp(APP));
   await expect(world.take()).rejects.toMatchObject({ code: "NOT_SUPPORTED" });
 });

@@ -9,14 +9,16 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
+import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { decodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { CAPABILITIES, PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 import { moduleOf } from "../../support/gateway/plugins.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
-import { updateOf } from "../../support/updates/releases.ts";
+import { KEY, APP as UPDATED_APP, updateOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
 const released = (file: string) => readFileSync(join(import.meta.dirname, file));
@@ -112,4 +114,18 @@ test("a release that 0.2.0 has signed still gives the signed image, which a Pico
   expect(await prepareUpdate(file, "virtual")).toMatchObject({ sequence: 5 });
   const world = await UpdateWorld.withPico();
   expect(await world.update(await prepareUpdate(file, "pico"))).toBe("confirmed");
+});
+
+test("a Pico that was flashed with 0.5.0 takes a revision's build, and then refuses another's", async () => {
+  const world = await UpdateWorld.withPico({ flash: gunzipSync(released("pico-flash-0.5.0.bin.gz")) });
+  const app = await builtApp(UPDATED_APP);
+  const send = async (sequence: number, revision: string) => {
+    const manifest = { ...app.manifest, version: `1.${sequence}.0` };
+    const builds = ["a", "b"].map((one) => ({ ...app, manifest: { ...manifest, revision: one } }));
+    const terms = { key: KEY, sequence, boards: ["pico"], settleMs: 100, trialMs: 5000 };
+    return world.update(await prepareUpdate(await makeRelease(builds, terms), "pico", { revision }));
+  };
+  expect(await send(6, "b")).toBe("confirmed");
+  expect(world.gateway.device(DEVICE)).toMatchObject({ version: "1.6.0", revision: "b" });
+  expect(await send(7, "a")).toBe("refused UPDATE_REVISION");
 });

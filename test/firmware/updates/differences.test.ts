@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The gateway packs an image, and the board's own system unpacks it. */
 import { expect, test } from "vitest";
 import type { VirtualBoardOptions } from "../../../boards/simulators/virtual/board.ts";

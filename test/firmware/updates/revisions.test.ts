@@ -2,7 +2,6 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gunzipSync } from "node:zlib";
 import { afterAll, expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { parseManifest } from "../../../boards/toolchain/manifest.ts";
@@ -29,13 +28,7 @@ async function releaseFor(sequence: number, apps: Record<string, string>, boards
       ...(await builtApp(path)),
       manifest: { ...manifest, version: `1.${sequence}.0`, revision },
     });
-  return makeRelease(builds, {
-    key: KEY,
-    sequence,
-    boards,
-    settleMs: boards[0] === "pico" ? 100 : 600,
-    trialMs: 5000,
-  });
+  return makeRelease(builds, { key: KEY, sequence, boards, settleMs: 600, trialMs: 5000 });
 }
 
 test("a board takes its revision from its first build, and then refuses those of another revision or of none", async () => {
@@ -53,18 +46,6 @@ test("a board takes its revision from its first build, and then refuses those of
   expect(world.gateway.device(DEVICE)).not.toHaveProperty("revision");
   expect(await send(3, "c")).toBe("confirmed");
   expect(await send(4, "c")).toBe("confirmed");
-});
-
-test("a Pico that was flashed with 0.5.0 takes a revision's build, and then refuses another's", async () => {
-  const flash = gunzipSync(readFileSync("test/firmware/released/pico-flash-0.5.0.bin.gz"));
-  const world = await UpdateWorld.withPico({ flash });
-  const send = async (sequence: number, revision: string) =>
-    world.update(
-      await prepareUpdate(await releaseFor(sequence, { a: APP, b: APP }, ["pico"]), "pico", { revision }),
-    );
-  expect(await send(6, "b")).toBe("confirmed");
-  expect(world.gateway.device(DEVICE)).toMatchObject({ version: "1.6.0", revision: "b" });
-  expect(await send(7, "a")).toBe("refused UPDATE_REVISION");
 });
 
 test("one release holds each revision's own build, and nobody gets a build by default", async () => {
