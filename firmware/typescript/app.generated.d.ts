@@ -266,7 +266,7 @@ declare module "tardigrade/app" {
     readonly label?: string;
     /**
      * A time that was missed, as in a power cut, is made up for so long, or with 0 not at all. Only the latest of several
-     * is made up. Each other one causes the warning event `NAME-missed`, whose value counts them.
+     * is made up. Each other one causes the error event `NAME-missed`, whose value counts them.
      */
     readonly catchUpMs: number;
     /** While this returns false, a time that is due waits, for up to `catchUpMs`. */
@@ -278,7 +278,7 @@ declare module "tardigrade/app" {
   /**
    * Declares a setting with daily times, which people edit as a table, and calls `run` for each time at most once. It
    * needs no network. A `CommandError` in `run` counts as a miss, and so does a `runFor()` that ends early, also by a
-   * restart. Ten minutes without a clock cause the warning event `NAME-no-time`.
+   * restart. Ten minutes without a clock cause the error event `NAME-no-time`.
    * The name has up to 16 bytes. It needs the capabilities `shadow`, `storage` and `events`.
    * @example schedule("meals", [{ at: "08:00", grams: 120 }], { fields: { grams }, catchUpMs: 3_600_000 }, feed);
    */

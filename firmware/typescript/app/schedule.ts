@@ -30,7 +30,7 @@ export interface ScheduleOptions<Columns>
   readonly label?: string;
   /**
    * A time that was missed, as in a power cut, is made up for so long, or with 0 not at all. Only the latest of several
-   * is made up. Each other one causes the warning event `NAME-missed`, whose value counts them.
+   * is made up. Each other one causes the error event `NAME-missed`, whose value counts them.
    */
   readonly catchUpMs: number;
   /** While this returns false, a time that is due waits, for up to `catchUpMs`. */
@@ -42,7 +42,7 @@ export interface ScheduleOptions<Columns>
 /**
  * Declares a setting with daily times, which people edit as a table, and calls `run` for each time at most once. It
  * needs no network. A `CommandError` in `run` counts as a miss, and so does a `runFor()` that ends early, also by a
- * restart. Ten minutes without a clock cause the warning event `NAME-no-time`.
+ * restart. Ten minutes without a clock cause the error event `NAME-no-time`.
  * The name has up to 16 bytes. It needs the capabilities `shadow`, `storage` and `events`.
  * @example schedule("meals", [{ at: "08:00", grams: 120 }], { fields: { grams }, catchUpMs: 3_600_000 }, feed);
  */
@@ -121,7 +121,7 @@ class Runner {
     if (minute !== undefined) this.look(minute);
     else if (!this.hasWarned && sdk.now() / 1000 >= NO_TIME_MS) {
       this.hasWarned = true;
-      event(`${this.name}-no-time`, { severity: "warning" });
+      event(`${this.name}-no-time`, { severity: "error" });
     }
     const isIdle = minute !== undefined && this.waiting === undefined;
     const nextMinuteMs = MINUTE_MS - (sdk.wallMs() % MINUTE_MS);
@@ -213,7 +213,7 @@ class Runner {
   }
 
   report(count: number): void {
-    event(`${this.name}-missed`, { value: count, severity: "warning" });
+    event(`${this.name}-missed`, { value: count, severity: "error" });
   }
 
   private minute(): number | undefined {
