@@ -13,6 +13,8 @@ import {
 const START_US: u32 = 1100;
 /** Between two readings, and after power-on. */
 const REST_US: u64 = 2_000_000;
+/** The part answers with what it measured at the request before. An answer that is older than this is discarded. */
+const AGE_US_MAX: u64 = 5_000_000;
 /** The line is high before the answer, in the answer's beginning, and in each of 40 bits. */
 const BEFORE_DATA: i32 = 2;
 /** A 0 is high for 22 to 30 µs, a 1 for 68 to 75. */
@@ -27,8 +29,8 @@ const EMPTY_HUMIDITY_MAX: i32 = 20;
 const widths = new StaticArray<u8>(BEFORE_DATA + 40);
 
 /**
- * Temperature and humidity on one pin, with 4.7 kΩ to 3V3; capability `pulses`. The part answers with what it
- * measured at the request before. Readings are NaN after a fault.
+ * Temperature and humidity on one pin, with 4.7 kΩ to 3V3; capability `pulses`. Readings are at most 5 s old,
+ * and NaN after a fault.
  */
 export class Dht22 implements Driver {
   /** -40 to 125, in tenths. The part is rated up to 80. */
@@ -38,14 +40,15 @@ export class Dht22 implements Driver {
   private readonly steps: Steps;
   private readonly wire: Pulses;
   private restedUs: u64 = now() + REST_US;
+  private staleUs: u64 = 0;
 
   constructor(pin: u32) {
     this.wire = new Pulses(pin);
     this.steps = new Steps("dht22", pin);
   }
   /**
-   * Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA, -PART_WRONG or
-   * -SENSOR_RANGE.
+   * Calls `done` within 4 s, and 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA,
+   * -PART_WRONG or -SENSOR_RANGE.
    */
   measure(done: (status: i32) => void): i32 {
     return this.steps.run(this, done);
@@ -54,8 +57,11 @@ export class Dht22 implements Driver {
   step(_step: i32): i32 {
     if (now() < this.restedUs) return i32((this.restedUs - now()) / 1000) + 1;
     this.restedUs = now() + REST_US;
-    this.celsius = this.humidity = NaN;
+    const isStale = now() >= this.staleUs;
     const count = this.wire.read(START_US, widths);
+    this.staleUs = count > 0 ? now() + AGE_US_MAX : 0;
+    if (isStale && count > 0) return i32(REST_US / 1000);
+    this.celsius = this.humidity = NaN;
     if (count < widths.length) return count < 0 ? count : count == 0 ? -PART_MISSING : -PART_DATA;
     if (((byte(0) + byte(1) + byte(2) + byte(3)) & 0xff) != byte(4)) return -PART_DATA;
     const humidity = (byte(0) << 8) | byte(1);

@@ -964,7 +964,7 @@ declare module "tardigrade/app" {
   /** A thermometer and hygrometer on one pin. It needs the capability `pulses`. */
   export class Dht22 {
     constructor(pin: number);
-    /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
+    /** Takes up to 4 s, and gives values that are at most 5 s old. A failure is reported, and gives undefined. */
     measure(): Promise<{
       celsius: number;
       humidity: number;
@@ -1047,7 +1047,7 @@ declare module "tardigrade/app" {
    */
   export class Dht11 {
     constructor(pin: number);
-    /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
+    /** Takes up to 4 s, and gives values that are at most 5 s old. A failure is reported, and gives undefined. */
     measure(): Promise<{
       celsius: number;
       humidity: number;

@@ -1474,8 +1474,8 @@ declare module "tardigrade/firmware/drivers/button" {
 
 declare module "tardigrade/firmware/drivers/dht22" {
   /**
-   * Temperature and humidity on one pin, with 4.7 kΩ to 3V3; capability `pulses`. The part answers with what it
-   * measured at the request before. Readings are NaN after a fault.
+   * Temperature and humidity on one pin, with 4.7 kΩ to 3V3; capability `pulses`. Readings are at most 5 s old,
+   * and NaN after a fault.
    */
   export class Dht22 {
     private readonly isDht22: true;
@@ -1485,8 +1485,8 @@ declare module "tardigrade/firmware/drivers/dht22" {
     humidity: f64;
     constructor(pin: u32);
     /**
-     * Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA, -PART_WRONG or
-     * -SENSOR_RANGE.
+     * Calls `done` within 4 s, and 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA,
+     * -PART_WRONG or -SENSOR_RANGE.
      */
     measure(done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */

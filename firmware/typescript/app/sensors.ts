@@ -73,7 +73,7 @@ export class Dht22 {
   constructor(pin: number) {
     this.driver = new Dht22Driver(pin);
   }
-  /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
+  /** Takes up to 4 s, and gives values that are at most 5 s old. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number; humidity: number } | undefined> {
     const { driver } = this;
     await turnsOf(driver).join();

@@ -256,7 +256,7 @@ test("the DHT11's driver reads the recorded pulses of a real one, and refuses a 
   skip,
 }) => {
   skip(!SIGROK.isThere, SIGROK.advice);
-  const answers = ["dht11_1mhz.sr", "am2302_1mhz.sr"].map(dhtAnswerIn);
+  const answers = ["dht11_1mhz.sr", "dht11_1mhz.sr", "am2302_1mhz.sr"].map(dhtAnswerIn);
   let endNs = 0;
   const play = (level: kit.Level): void => {
     if (level === 0 || data.time.nowNs <= endNs) return;

@@ -6,6 +6,8 @@ import { untilUptime, uptimeMs } from "./warm-up.ts";
 
 const START_SIGNAL_US = 19_000;
 const SAMPLING_PERIOD_MS = 2000;
+/** The part answers with what it measured at the request before. An answer that is older than this is discarded. */
+const AGE_MS_MAX = 5000;
 /** Without this allowance, an app that measures every 2 s would fall further behind with each call. */
 const JITTER_MS = 20;
 /** The line is high once before the response signal, and once in it. */
@@ -23,17 +25,20 @@ const HUMIDITY_MIN = 4;
 export class Dht11 {
   private readonly part: PulsePart;
   private lastMs = 0;
+  private staleMs = 0;
 
   /** @setup */
   constructor(pin: number) {
     this.part = new PulsePart("dht11", pin);
   }
-  /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
+  /** Takes up to 4 s, and gives values that are at most 5 s old. A failure is reported, and gives undefined. */
   measure(): Promise<{ celsius: number; humidity: number } | undefined> {
     return this.part.attempt(async () => {
-      await untilUptime(this.lastMs + SAMPLING_PERIOD_MS - JITTER_MS);
-      this.lastMs = uptimeMs();
-      const widthsUs = this.part.read(START_SIGNAL_US, PULSES_BEFORE_DATA + 40);
+      let widthsUs: Uint8Array | undefined;
+      while (widthsUs === undefined) {
+        await untilUptime(this.lastMs + SAMPLING_PERIOD_MS - JITTER_MS);
+        widthsUs = this.request();
+      }
       const [percent, percentTenths, degrees, degreeTenths, checksum] = bytesOf(widthsUs);
       if (((percent + percentTenths + degrees + degreeTenths) & 0xff) !== checksum)
         throw new PartError("PART_DATA");
@@ -45,6 +50,17 @@ export class Dht11 {
         humidity: percent + percentTenths / 10,
       };
     });
+  }
+
+  /** Returns undefined for a stale answer. */
+  private request(): Uint8Array | undefined {
+    this.lastMs = uptimeMs();
+    const isStale = this.lastMs >= this.staleMs;
+    // A part that fails to answer may have lost its power.
+    this.staleMs = 0;
+    const widthsUs = this.part.read(START_SIGNAL_US, PULSES_BEFORE_DATA + 40);
+    this.staleMs = this.lastMs + AGE_MS_MAX;
+    return isStale ? undefined : widthsUs;
   }
 }
 
