@@ -1,9 +1,18 @@
 /** Meters that close a contact for each unit: S0 outputs, reed switches, Hall sensors of flow and wind. */
-import { EdgeListener, Edges, now, PULL_UP, reported } from "tardigrade/firmware";
+import { EdgeListener, Edges, now, PULL_UP, reported, SENSOR_RANGE } from "tardigrade/firmware";
+
+/** A shorter level is a spike, which no meter sends. */
+const PULSE_US_MIN: u64 = 100;
+/** No contact bounces for longer. */
+const BOUNCING_US_MAX: u64 = 100_000;
+/** So many dropped pulses are no accident, if each follows the one before within DROP_GAP_US. */
+const DROPS_MAX: u32 = 8;
+const DROP_GAP_US: u64 = 1_000_000;
 
 /**
  * Counts pulses to ground, each at its end; capability `pins`. Levels shorter than `bounceUs` are ignored:
- * 5,000 suits a reed switch, 100 a Hall sensor. `status`: that of Edges.
+ * 5,000 suits a reed switch, 100 a Hall sensor. Pulses that are too fast for it are reported as SENSOR_RANGE.
+ * `status`: that of Edges.
  */
 export class PulseMeter implements EdgeListener {
   readonly status: i32;
@@ -15,9 +24,13 @@ export class PulseMeter implements EdgeListener {
   private edgeUs: u64 = now();
   private pulseUs: u64 = 0;
   private periodUs: u64 = 0;
+  /** The end of the last level that was no bounce, or the time of a later drop. */
+  private settledUs: u64 = now();
+  private droppedUs: u64 = 0;
+  private drops: u32 = 0;
 
   constructor(
-    pin: u32,
+    private readonly pin: u32,
     private readonly bounceUs: u32 = 5000,
   ) {
     const input = new Edges(pin, PULL_UP);
@@ -30,8 +43,12 @@ export class PulseMeter implements EdgeListener {
     this.taken = this.count;
     return pulses;
   }
-  /** Pulses a second, by the last two; it falls once two periods bring none. 0 before the second pulse. */
+  /**
+   * Pulses a second, by the last two; it falls once two periods bring none. It is 0 before the second pulse, and NaN
+   * while the pulses are too fast for `bounceUs`.
+   */
   get hertz(): f64 {
+    if (this.drops >= DROPS_MAX && now() < this.droppedUs + DROP_GAP_US) return NaN;
     if (this.count < 2) return 0;
     const periodUs = i64(this.periodUs);
     return 1_000_000 / f64(max(periodUs, i64(now() - this.pulseUs) - periodUs));
@@ -40,12 +57,25 @@ export class PulseMeter implements EdgeListener {
   onEdge(level: bool, atUs: u64): void {
     const sinceUs = this.edgeUs;
     this.edgeUs = atUs;
-    if (atUs - sinceUs < u64(this.bounceUs)) return;
+    if (atUs - sinceUs < u64(this.bounceUs)) {
+      if (atUs - this.settledUs > max(BOUNCING_US_MAX, u64(this.bounceUs))) this.noteDrop(atUs);
+      return;
+    }
+    // Long levels alternate, however a contact bounces. So two equal ones had a short pulse between them.
+    if (level != this.wasHigh && sinceUs - this.settledUs >= PULSE_US_MIN) this.noteDrop(atUs);
+    this.settledUs = atUs;
     if (level && this.wasHigh) {
       this.count += 1;
       this.periodUs = sinceUs - this.pulseUs;
       this.pulseUs = sinceUs;
     }
     this.wasHigh = !level;
+  }
+
+  /** Such pulses are not counted after all, because hum on the wire looks the same. */
+  private noteDrop(atUs: u64): void {
+    this.drops = atUs - this.droppedUs < DROP_GAP_US ? this.drops + 1 : 1;
+    this.droppedUs = this.settledUs = atUs;
+    if (this.drops == DROPS_MAX) reported(-SENSOR_RANGE, "pulse-meter", this.pin);
   }
 }

@@ -1776,7 +1776,8 @@ declare module "tardigrade/firmware/drivers/oled" {
 declare module "tardigrade/firmware/drivers/pulse-meter" {
   /**
    * Counts pulses to ground, each at its end; capability `pins`. Levels shorter than `bounceUs` are ignored:
-   * 5,000 suits a reed switch, 100 a Hall sensor. `status`: that of Edges.
+   * 5,000 suits a reed switch, 100 a Hall sensor. Pulses that are too fast for it are reported as SENSOR_RANGE.
+   * `status`: that of Edges.
    */
   export class PulseMeter {
     private readonly isPulseMeter: true;
@@ -1786,7 +1787,10 @@ declare module "tardigrade/firmware/drivers/pulse-meter" {
     constructor(pin: u32, bounceUs?: u32);
     /** Pulses since the last call. */
     take(): u32;
-    /** Pulses a second, by the last two; it falls once two periods bring none. 0 before the second pulse. */
+    /**
+     * Pulses a second, by the last two; it falls once two periods bring none. It is 0 before the second pulse, and NaN
+     * while the pulses are too fast for `bounceUs`.
+     */
     get hertz(): f64;
   }
 }
