@@ -845,7 +845,7 @@ declare module "tardigrade/app" {
 
   /**
    * Declares a value that the app reports, such as a door contact. By default, users cannot set it, and it has
-   * its initial value after each restart. It needs the capability `shadow`.
+   * its initial value after each restart, except after a power-down. It needs the capability `shadow`.
    * @example const door = state("doorOpen", false, { deviceClass: "door" });
    */
   export function state<const Choice extends string>(name: string, initial: NoInfer<Choice>, options: ChoiceOptions<Choice> & StateOptions): State<Choice>;

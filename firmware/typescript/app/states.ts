@@ -1,8 +1,9 @@
 /** Settings and states. */
-import { lastSlot, reportSwitch, setFactBit, useSettings } from "../library/primitives";
+import { lastSlot, powersDown, reportSwitch, setFactBit, useSettings } from "../library/primitives";
 import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
 import type { ArgumentValues, Column, WrittenRow } from "./fields.ts";
 import { KeptValue } from "./kept-value.ts";
+import { RetainedState } from "./retained-state.ts";
 import { refuseUnsaved, SavedValue } from "./saved-value.ts";
 import {
   checkInitial,
@@ -112,12 +113,12 @@ export function setting(name: string, initial: Plain | object, options?: Options
   useSettings();
   if (typeof initial === "object")
     return new TableSetting(name, initial, options?.fields ?? {}, options?.label, options?.check, options);
-  return declare(name, initial, options, true).keepInFlash();
+  return declare(name, initial, options, true, undefined).keepInFlash();
 }
 
 /**
  * Declares a value that the app reports, such as a door contact. By default, users cannot set it, and it has
- * its initial value after each restart. It needs the capability `shadow`.
+ * its initial value after each restart, except after a power-down. It needs the capability `shadow`.
  * @example const door = state("doorOpen", false, { deviceClass: "door" });
  */
 export function state<const Choice extends string>(
@@ -134,9 +135,13 @@ export function state(
 export function state(name: string, initial: number, options?: NumberOptions & StateOptions): State<number>;
 /** @setup */
 export function state(name: string, initial: Plain, options?: Options & StateOptions): State<unknown, Plain> {
-  const declared = declare(name, initial, options, options?.isSettable === true);
+  const isSettable = options?.isSettable === true;
+  // A settable state may stand for a load, which a power-down switches off. The gateway sends its value again.
+  const retained =
+    powersDown() && !isSettable && !options?.isSaved ? new RetainedState(name, initial) : undefined;
+  const declared = declare(name, initial, options, isSettable, retained);
   // With the status 64, the gateway does not take it for a setting when it restores those of a replaced board.
-  if (options?.isSettable) reportSwitch(lastSlot(), 64);
+  if (isSettable) reportSwitch(lastSlot(), 64);
   return options?.isSaved ? declared.keepInFlash() : declared;
 }
 
@@ -145,10 +150,12 @@ function declare(
   initial: Plain,
   options: Options | undefined,
   isSettable: boolean,
+  retained: RetainedState | undefined,
 ): CheckedState {
-  const entry = new ShadowEntry(name, initial, options, isSettable);
+  const first = retained === undefined ? initial : retained.read(initial);
+  const entry = new ShadowEntry(name, first, options, isSettable);
   checkInitial(entry, initial);
-  const declared = new CheckedState(entry, initial);
+  const declared = new CheckedState(entry, first, retained);
   followDesired(declared);
   return declared;
 }
@@ -161,6 +168,7 @@ class CheckedState implements State<unknown, Plain>, Follower {
   constructor(
     private readonly entry: ShadowEntry,
     public value: Plain,
+    private readonly retained: RetainedState | undefined,
   ) {}
 
   set(written: Plain): boolean {
@@ -220,6 +228,7 @@ class CheckedState implements State<unknown, Plain>, Follower {
     this.value = written;
     this.hasChanged = true;
     this.entry.report(written);
+    this.retained?.write(written);
     return true;
   }
 
