@@ -1,7 +1,8 @@
 /** The wake-ups of a battery app. firmware/system/duty-cycle.ts decides at which of them the board connects. */
 import * as sdk from "tardigrade/firmware";
-import { beginCycle, sleepInCycle, usePowerDown } from "../library/primitives";
+import { beginCycle, sleepInCycle, useDutyCycle, usePowerDown } from "../library/primitives";
 import { onAnyChange } from "./changes.ts";
+import { askSoon, skipPatience, waitsForGateway } from "./first-start.ts";
 
 /** These follow firmware/system/duty-cycle.ts. The causes below the first are the numbers of pins. */
 const BY_TIMER = 64;
@@ -18,6 +19,9 @@ const PERIOD_MS_MAX = 49 * 86_400_000;
 const STAND_IN_MS = 900_000;
 /** The edges of a bouncing contact cause one wake-up. */
 const SETTLE_MS = 20;
+/** A replacement that needs longer for its settings waits for a person, and must not drain its battery meanwhile. */
+const FIRST_WAIT_MS_MAX = 120_000;
+const LOOK_MS = 50;
 
 export interface DutyCycleOptions {
   /** The time from the end of one wake-up to the next, from 1 s to 49 days. A function can follow a setting. */
@@ -54,6 +58,7 @@ export function dutyCycle(options: DutyCycleOptions, work: (wakeUp: WakeUp) => u
   if (isDeclared) throw new Error("An app can have only one dutyCycle().");
   isDeclared = true;
   usePowerDown();
+  useDutyCycle();
   new DutyCycle(options, work).begin();
 }
 
@@ -97,6 +102,9 @@ class DutyCycle {
     const cause = this.nextCause ?? BY_TIMER;
     this.nextCause = undefined;
     this.isWorking = true;
+    if (cause !== BY_START) skipPatience();
+    else
+      for (let ms = 0; ms < FIRST_WAIT_MS_MAX && waitsForGateway(); ms += LOOK_MS) await sdk.sleep(LOOK_MS);
     const limit = setTimeout(() => {
       throw new Error("The wake-up has taken longer than maxAwakeMs.");
     }, this.options.maxAwakeMs ?? AWAKE_MS_DEFAULT);
@@ -113,6 +121,7 @@ class DutyCycle {
     clearTimeout(limit);
     this.isWorking = false;
     this.readTimes();
+    askSoon();
     this.sleep();
     // A pin has changed during the work.
     if (this.nextCause === undefined) return;

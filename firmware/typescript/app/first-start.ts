@@ -10,13 +10,17 @@
  * A NEW board may have no gateway, so it waits only for PATIENCE_MS after each start. A REPLACING board waits until it is
  * told to start. The gateway restarts the app before that, so nothing that the app has derived from its defaults remains.
  *
+ * A duty cycle puts off its first work after a start until the wait is over, or for two minutes. At its later wake-ups the radio
+ * is off, so a NEW board does not wait then. A REPLACING board goes on sleeping with safe loads, and asks when it connects.
+ *
  * The loads also wait while an app that was flashed by cable cannot use a saved value, because it has no trial to fail. That
  * wait is not saved, since each start finds the value again.
  *
  * Later versions must read the saved entry. Its name is "#start", and its value is the number of the state. A board that has
  * other saved values, but not this one, has been in service with an app of 0.7.0 or earlier.
  */
-import { canSleep, floatFromBits, hasSettings, runningRelease } from "../library/primitives";
+import * as sdk from "tardigrade/firmware";
+import { canSleep, floatFromBits, hasDutyCycle, hasSettings, runningRelease } from "../library/primitives";
 import { PACKET_BYTES_MAX, Packet } from "./app-data.ts";
 import { CONTENTS_AT, numberAt, onRequest } from "./requests.ts";
 import { loadValue, SavedValue, wasAnyFound } from "./saved-value.ts";
@@ -38,6 +42,8 @@ const SERVICE_MS = 3_600_000;
 /** The pause between two questions doubles up to the longest. */
 const FIRST_PAUSE_MS = 10;
 const PAUSE_MS_MAX = 1000;
+/** The connection of a duty cycle is short, and begins within this time after its work. */
+const JOINING_US = 25_000_000;
 
 interface Waiter {
   /** It is called when the wait begins or ends. */
@@ -98,9 +104,24 @@ export function endWait(): void {
   shared?.take(IN_SERVICE);
 }
 
-/** A board that sleeps is never connected for long enough. */
+/** Returns whether a duty cycle must stay connected before it works. */
+export function waitsForGateway(): boolean {
+  return mayWait() && isWaiting && !shared?.hasServed;
+}
+
+/** A duty cycle calls this at a wake-up that is no start. */
+export function skipPatience(): void {
+  shared?.skipPatience();
+}
+
+/** A duty cycle calls this when it may be about to connect. */
+export function askSoon(): void {
+  shared?.askSoon();
+}
+
+/** An app that sleeps by itself would act, and sleep again, before the answer has come. */
 function mayWait(): boolean {
-  return hasSettings() && !canSleep();
+  return hasSettings() && (!canSleep() || hasDutyCycle());
 }
 
 class FirstStart {
@@ -110,6 +131,8 @@ class FirstStart {
   private waitedMs = 0;
   private timer = 0;
   private unfitTimer = 0;
+  /** Until this uptime, or until an answer, the pauses stay short. */
+  private hurriedUs = 0;
 
   constructor() {
     this.state = (loadValue("#start", UNSAVED) as number) | 0;
@@ -136,25 +159,51 @@ class FirstStart {
     this.state = answer === ONLY_NOW ? Math.max(this.state, NEW) : answer;
     this.saved.save(this.state);
     clearTimeout(this.timer);
-    if (answer === REPLACING) this.askLater();
+    // The gateway may have answered unasked, and the connection of a duty cycle may end before the next pause does.
+    const asksNow = this.isHurried;
+    if (hasDutyCycle()) this.hurriedUs = 0;
+    if (answer === REPLACING && asksNow) this.ask();
+    else if (answer === REPLACING) this.askLater();
     // The system dates a change of a switch only outside this callback.
     setTimeout(() => setWaiting(answer === REPLACING), 1);
+  }
+
+  skipPatience(): void {
+    if (this.state > NEW || !isWaiting) return;
+    clearTimeout(this.timer);
+    setWaiting(false);
+  }
+
+  askSoon(): void {
+    this.hurriedUs = sdk.now() + JOINING_US;
+    this.pauseMs = FIRST_PAUSE_MS;
+    this.askAboutUnfit();
+    if (this.state !== REPLACING) return;
+    clearTimeout(this.timer);
+    this.askLater();
+  }
+
+  private get isHurried(): boolean {
+    return hasDutyCycle() && sdk.now() < this.hurriedUs;
   }
 
   private askAboutUnfit(): void {
     clearTimeout(this.unfitTimer);
     if (unfitCount === 0) return;
-    this.unfitTimer = setTimeout(() => {
-      new Packet(UNFIT, 1).send();
-      this.askAboutUnfit();
-    }, PAUSE_MS_MAX);
+    this.unfitTimer = setTimeout(
+      () => {
+        new Packet(UNFIT, 1).send();
+        this.askAboutUnfit();
+      },
+      this.isHurried ? 2 * FIRST_PAUSE_MS : PAUSE_MS_MAX,
+    );
   }
 
   private askLater(): void {
     const { pauseMs } = this;
     this.timer = setTimeout(() => this.ask(), pauseMs);
     this.waitedMs += pauseMs;
-    this.pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+    this.pauseMs = this.isHurried ? 2 * FIRST_PAUSE_MS : Math.min(2 * pauseMs, PAUSE_MS_MAX);
   }
 
   private ask(): void {

@@ -22,6 +22,9 @@ export declare function hasSettings(): boolean;
 export declare function usePowerDown(): void;
 /** Whether the app can power the board down. The answer is a constant. */
 export declare function powersDown(): boolean;
+export declare function useDutyCycle(): void;
+/** Whether any code of the app calls `useDutyCycle`. The answer is a constant. */
+export declare function hasDutyCycle(): boolean;
 /** Returns the object in a place where it survives a power-down, if the app has any (sdk/retained.ts). */
 export declare function retainObject<T extends object>(object: T, kind: number, name: string): T;
 /** Calls `visit` as a `for…in` loop would. The calls for an object literal are written out when the app is built. */

@@ -61,6 +61,8 @@ export interface Replacement extends OfLife {
         readonly unit: string;
       }[]
     | undefined;
+  /** The new board has asked whether it may drive its loads. */
+  readonly hasAsked?: boolean;
 }
 
 export interface StoredAppData {

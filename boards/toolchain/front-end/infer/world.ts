@@ -57,6 +57,7 @@ export class World {
   readonly hasSettings: Slot = new Slot();
   /** This becomes true if the app can power the board down. */
   readonly powersDown: Slot = new Slot();
+  readonly hasDutyCycle: Slot = new Slot();
   /** Top-level declarations of the generated code by name, such as imports and static data. */
   readonly declarations: Map<string, string> = new Map();
   /** Statements that show the collector the roots that are not variables of the program. */

@@ -28,6 +28,7 @@ import { unitsOfTable } from "../../../model/app-data/table-units.ts";
 import { ordinaryWinnerOf, presentValue, put } from "../../../model/arbiter/arbiter.ts";
 import type { Output } from "../../../model/arbiter/decisions.ts";
 import { reportError, unlessFull } from "../../../model/ports.ts";
+import { COMMAND_TIMEOUT_MS_MAX } from "../../../model/service/commands.ts";
 import type { ReplacementService } from "../../../model/service/replacements.ts";
 import { lifeOfIds } from "../../data/ingest/life.ts";
 import { chipIdOf } from "../../data/ingest/session.ts";
@@ -35,6 +36,7 @@ import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { findLife } from "../../data/state/lives.ts";
 import { changesBefore } from "../../data/state/state-history.ts";
+import { allowedAbsenceMs } from "../../data/state/stated-sleep.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import type { AlertParts } from "../alert-parts.ts";
 import type { AppData } from "../app-data/app-data.ts";
@@ -191,6 +193,7 @@ class Replacements {
     const [row, greeting] = [host.row(device), this.#greetings.get(device)];
     if (open === undefined || row === undefined || greeting === undefined) return;
     greeting.amounts = amounts;
+    if (!open.hasAsked) this.#write(device, { ...open, hasAsked: true });
     for (const amount of dueAmounts(host, open, amounts))
       host.send(device, { kind: "appData", bytes: amount });
     if (this.#mayAdvance(row)) this.#advance(row);
@@ -324,21 +327,25 @@ class Replacements {
     );
     const { amounts } = greeting;
     // An app that has not asked by now has no loads that wait. An update must not stop them later.
-    const lastReadings = isOverdue && amounts === undefined ? undefined : open.lastReadings;
+    // A connection of a board that sleeps can end before its question.
+    const hasLoads = amounts !== undefined || (open.hasAsked && row.sleep !== undefined);
+    const lastReadings = isOverdue && !hasLoads ? undefined : open.lastReadings;
     const next = { ...open, values, lacksTotals: lacksTotals && board.totals === undefined, lastReadings };
     if (JSON.stringify(next) !== JSON.stringify(open)) this.#write(row.id, next);
     if (amounts === undefined || lastReadings === undefined || values.some((one) => isSetting(one, row)))
       return;
     const hasAmounts = dueAmounts(this.#host, open, amounts).length === 0;
-    if (hasAmounts && hasDecisions(this.#reconciler.find(row.id), isOverdue)) this.#startLoads(row.id, open);
+    if (hasAmounts && hasDecisions(this.#reconciler.find(row.id), isOverdue)) this.#startLoads(row, open);
   }
 
   /** Restarts the app first, because its controllers and its setup() have worked with the defaults. */
-  #startLoads(device: string, { life }: Replacement): void {
+  #startLoads(row: DeviceRow, { life }: Replacement): void {
+    const { id: device } = row;
     if (this.#restarting.has(device)) return;
     this.#restarting.add(device);
+    const timeoutMs = Math.min(Math.ceil(allowedAbsenceMs(row)), COMMAND_TIMEOUT_MS_MAX);
     this.#host.queries
-      .command(device, { name: "restart-app" })
+      .command(device, { name: "restart-app", ...(timeoutMs > 0 && { timeoutMs }) })
       .then(() => {
         const open = this.#waitingOf(device);
         if (open?.life === life) this.#write(device, { ...open, lastReadings: undefined });

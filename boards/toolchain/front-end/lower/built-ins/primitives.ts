@@ -154,6 +154,8 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
   hasSettings: (body) => booleanValue(body.isSet(body.world.hasSettings)),
   usePowerDown: (body) => flag(body, body.world.powersDown),
   powersDown: (body) => booleanValue(body.isSet(body.world.powersDown)),
+  useDutyCycle: (body) => flag(body, body.world.hasDutyCycle),
+  hasDutyCycle: (body) => booleanValue(body.isSet(body.world.hasDutyCycle)),
   retainObject,
   useJson: (body) => flag(body, body.world.parsesJson),
 };
