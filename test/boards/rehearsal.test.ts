@@ -199,8 +199,12 @@ test("a trap in setup() names its line and its index", async () => {
   expect(message).toMatch(/app\.ts:4: top level or setup\(\) traps.*index 5 of an array of length 4/s);
 });
 
-test("an input that relies on a Pico 2's pull-down gets a warning", async () => {
-  const lines = inSetup(["new Input(6);", "new Input(7, 1);", "new Input(8); // tardi-expect-refusal"]);
+test("edges that rely on a Pico 2's pull-down get a warning", async () => {
+  const lines = inSetup([
+    "new Edges(6);",
+    "new Edges(7, 1); new Input(9);",
+    "new Edges(8); // tardi-expect-refusal",
+  ]);
   expect((await build(lines, "pico2")).warnings).toEqual([
     expect.stringMatching(/app\.ts:3.*pin 6 .*RP2350-E9/),
   ]);

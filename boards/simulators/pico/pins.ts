@@ -54,7 +54,9 @@ export class PicoPins {
     if (gpio.functionSelect === FUNCTION_PWM) return "pwm";
     const known = [FUNCTION_SIO, FUNCTION_PIO0, FUNCTION_PIO1].includes(gpio.functionSelect);
     if (known && gpio.outputEnable) return "output";
-    return known && gpio.inputEnable ? "input" : "off";
+    // On an RP2350, an input with a pull-down is on only during a read.
+    const isResting = this.#machine?.isRp2350 && gpio.pulldownEnabled;
+    return known && (gpio.inputEnable || isResting) ? "input" : "off";
   }
 
   /** The pad's level, 0 or 1; of a PWM pin its duty, 0 to 65535. */

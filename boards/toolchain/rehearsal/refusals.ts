@@ -129,7 +129,7 @@ export function refusalOf(call: Declaration): Problem | undefined {
   // The Pwm itself has been named already.
   if (call.name === "pwm_frequency" && call.board.pwm && call.status === -ERRORS.PIN_INVALID.number)
     return undefined;
-  if (call.status >= 0) return weakPullDown(call);
+  if (call.status >= 0) return undefined;
   const code = errorCodeOf(-call.status);
   const reason = REASONS[call.name]?.({ ...call, code, values: call.values as Refused["values"] });
   const text = reason ?? ERRORS[code ?? "ERROR_UNKNOWN"].help;
@@ -171,8 +171,9 @@ export function busProblem(
   return undefined;
 }
 
-function weakPullDown({ name, values: [pin, mode], board }: Declaration): Problem | undefined {
-  if (!board.name.startsWith("pico2") || name !== "pin_mode" || mode !== MODE_PULLED_DOWN) return undefined;
+/** Checks a pin whose edges are watched. The firmware avoids the erratum for an input that is only read. */
+export function weakPullDown(pin: number, mode: number | undefined, board: Board): Problem | undefined {
+  if (!board.name.startsWith("pico2") || mode !== MODE_PULLED_DOWN) return undefined;
   return {
     text:
       `On early Pico 2 boards, the pull-down of pin ${pin} is too weak to bring it low again (erratum ` +

@@ -20,6 +20,7 @@ import {
   RELEASED,
   refusalOf,
   WAKE_PIN,
+  weakPullDown,
 } from "./refusals.ts";
 import { RETAINED, retainedProblem } from "./retained.ts";
 import type { StoredNumber } from "./wear.ts";
@@ -91,6 +92,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
   };
   const watcher = new NeedsWatcher(bytes);
   const claims = new Map<number, number[]>();
+  const modes = new Map<number, number>();
   const powersDown = usedFeatures(stage.app).some((feature) => /powerDown/i.test(feature));
   const usesDormantMode = usedFeatures(stage.app).includes("powerDown");
   const watched = (name: string, system: AppImports) =>
@@ -103,6 +105,8 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
         stored.push({ name: text(first, second), writesADay: third >>> 0 });
       if (name === "metric" && status >= 0) sampling.metrics += 1;
       if (name === "every" && status >= 0) sampling.periodsMs.push(Number(first) / 1000);
+      if (name === "pin_mode" && status >= 0) modes.set(first, second);
+      if (name === "edge_watch" && status >= 0) note(weakPullDown(first, modes.get(first), stage.board));
       if (name === "pin_claim" && status >= 0) {
         const claimed = [...(claims.get(second) ?? []), first];
         claims.set(second, claimed);

@@ -23,6 +23,7 @@
 /** Conversions of 2 us that are thrown away while an input settles. */
 #define ADC_SETTLING 16
 #define ADC_ATTEMPTS 8
+#define PAD_SETTLING 4
 
 /** Pins this far apart share a PWM channel (datasheet 4.5): each has the other's number but for one bit. */
 #define PWM_TWIN 16u
@@ -32,6 +33,19 @@ static uint8_t modes[PINS + 2];
 
 static bool is_pin(uint32_t pin) {
   return pin < PINS && (RESERVED >> pin & 1) == 0;
+}
+
+/**
+ * While its input is on, an RP2350's pad that was high stays at 2.2 V against its pull-down (erratum E9). So the input of
+ * such a pad is on only during a read, which is the datasheet's workaround. Edges need it all the time.
+ */
+static bool keeps_input_on(uint32_t pin, uint32_t mode, bool is_high) {
+#ifdef RP2350
+  if (mode == INPUT && !is_high) return (REGISTER(GPIO_INTE(pin / 8)) >> 4 * (pin % 8) & GPIO_ROSE) != 0;
+#else
+  (void)pin, (void)is_high;
+#endif
+  return mode != OFF;
 }
 
 /**
@@ -47,8 +61,8 @@ int32_t port_pin_mode(uint32_t pin, uint32_t mode) {
     REGISTER(is_high ? SIO_OUT_SET : SIO_OUT_CLEAR) = 1u << pin;
     REGISTER(SIO_OE_SET) = 1u << pin;
   }
-  /* While its input is on, an RP2350's pad that was high stays at 2.2 V against its pull-down (erratum E9). */
-  REGISTER(PAD(pin)) = (mode == OFF ? 0 : PAD_INPUT) | PAD_DRIVE_4MA | PAD_SCHMITT | (is_high ? PAD_PULL_UP : PAD_PULL_DOWN);
+  REGISTER(PAD(pin)) = (keeps_input_on(pin, mode, is_high) ? PAD_INPUT : 0) | PAD_DRIVE_4MA | PAD_SCHMITT |
+                       (is_high ? PAD_PULL_UP : PAD_PULL_DOWN);
   if (mode == PWM) {
     uint32_t slice = pin >> 1 & 7;
     if (REGISTER(PWM_CSR(slice)) == 0) REGISTER(PWM_TOP(slice)) = 65534;
@@ -76,7 +90,17 @@ int32_t port_pin_write(uint32_t pin, uint32_t value) {
 
 int32_t port_pin_read(uint32_t pin) {
   if (!is_pin(pin) || modes[pin] == OFF) return -ERROR_PIN_INVALID;
+#ifdef RP2350
+  uint32_t pad = REGISTER(PAD(pin));
+  /* A pad without a pull belongs to the ADC. Each read of the register takes some cycles, in which the level arrives. */
+  if (pad & PAD_PULL_DOWN) REGISTER(PAD(pin)) = pad | PAD_INPUT;
+  for (int left = PAD_SETTLING; left > 0; left -= 1) (void)REGISTER(PAD(pin));
+  int32_t level = REGISTER(SIO_GPIO_IN) >> pin & 1;
+  REGISTER(PAD(pin)) = pad;
+  return level;
+#else
   return REGISTER(SIO_GPIO_IN) >> pin & 1;
+#endif
 }
 
 /** Returns twelve bits, or an error if every conversion had the error bit, with which a result is undefined. */

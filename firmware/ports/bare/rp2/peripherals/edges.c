@@ -47,6 +47,11 @@ IN_RAM static void on_edge(void) {
 int32_t port_edge_watch(uint32_t pin) {
   uint32_t bits = BOTH << 4 * (pin % 8);
   if (REGISTER(GPIO_INTE(pin / 8)) & bits) return 0;
+#ifdef RP2350
+  /* pins.c has left the input off. A pin that is high makes an edge now, which must be over before the latch is cleared. */
+  REGISTER(PAD(pin)) |= PAD_INPUT;
+  chip_delay_ns(1000);
+#endif
   /* Edges are latched whether or not they interrupt (datasheet 2.19.3): the pull's own is among them. */
   REGISTER(GPIO_INTR(pin / 8)) = bits;
   SET_BITS(GPIO_INTE(pin / 8)) = bits;
