@@ -41,6 +41,8 @@ export interface BoardChoice {
 }
 
 export interface FlashTarget {
+  /** The USB port of a board that is not in its boot loader yet. */
+  readonly running?: string;
   /** Takes a running board out of service, so it comes after whatever else may fail. */
   drive(): Promise<Uf2Drive>;
   /** The board's USB port, once it runs again. */
@@ -114,7 +116,7 @@ export async function flashTarget(
       );
     });
   };
-  return { drive, port };
+  return { running, drive, port };
 }
 
 /** `usb:NUMBER` of the board at that port, or of the only one. Undefined for none, and for an adapter. */

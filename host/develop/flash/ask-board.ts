@@ -88,8 +88,12 @@ async function askConsole(computer: Computer, port: string): Promise<BoardAnswer
   return (await board.ask(APP_LINE, appAnswerIn)) ?? { kind: "silent", printed: board.lastLines() };
 }
 
-/** The board gets no welcome, and so keeps its readings for a real gateway. */
-async function askLink(computer: Computer, port: string): Promise<BoardAnswer> {
+/** Returns undefined if the board is silent. It gets no welcome, and so keeps its readings for a real gateway. */
+export async function askForHello(
+  computer: Computer,
+  port: string,
+  limitMs: number = HELLO_MS,
+): Promise<Hello | undefined> {
   const { clock } = computer;
   const stream = await openLink(computer, port);
   const hellos: Hello[] = [];
@@ -105,12 +109,16 @@ async function askLink(computer: Computer, port: string): Promise<BoardAnswer> {
   });
   stream.onData((bytes) => link.receive(bytes, clock.monotonicMs()));
   link.enqueue(encodeMessage({ kind: "helloRequest", code: 0 }), clock.monotonicMs());
-  for (let waitedMs = 0; hellos.length === 0 && waitedMs < HELLO_MS; waitedMs += POLL_MS) {
+  for (let waitedMs = 0; hellos.length === 0 && waitedMs < limitMs; waitedMs += POLL_MS) {
     await pause(computer, POLL_MS);
     link.poll(clock.monotonicMs());
   }
   stream.close();
-  const [hello] = hellos;
+  return hellos[0];
+}
+
+async function askLink(computer: Computer, port: string): Promise<BoardAnswer> {
+  const hello = await askForHello(computer, port);
   if (hello === undefined) return { kind: "silent", printed: [] };
   if (hello.stopped !== undefined)
     return {

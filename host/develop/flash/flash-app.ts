@@ -4,6 +4,7 @@ import {
   boardNamed,
   type NativeDefinition,
 } from "../../../boards/definitions/definition.ts";
+import { inLayout, reportedName } from "../../../boards/definitions/layouts.ts";
 import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import { enrolling } from "../../../boards/toolchain/image/enrolling.ts";
@@ -15,6 +16,7 @@ import { appPath } from "../app-path.ts";
 import { trustedKey } from "../build-image.ts";
 import { type BoardChoice, type Computer, type FlashTarget, flashTarget } from "../usb-boards.ts";
 import { onlyFlasherOf } from "./drive-lock.ts";
+import { mustKeepBacklog } from "./keep-backlog.ts";
 
 export interface FlashOptions extends BoardChoice {
   readonly board: string;
@@ -61,6 +63,11 @@ export async function flashApp(
     ? uf2OfParts(definition, [{ offset: 0, bytes: flashOf(definition, parts) }])
     : uf2Of(definition, parts);
   building?.done(`base ${build.base.flashBytes}, app ${build.app.flashBytes} bytes of flash`);
+  const layout = {
+    board: reportedName(inLayout(definition, app.manifest.layout)),
+    takesUpdates: key !== undefined,
+  };
+  if (!options.erase) await mustKeepBacklog(computer, target.running, layout);
   const drive = await target.drive();
   await using _flasher = await onlyFlasherOf(drive.path);
   const copying = progress?.(`Copying to ${drive.path}`);

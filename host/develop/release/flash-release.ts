@@ -6,6 +6,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { onlyFlasherOf } from "../flash/drive-lock.ts";
 import { flashEspParts } from "../flash/flash-image.ts";
+import { mustKeepBacklog } from "../flash/keep-backlog.ts";
 import { type BoardChoice, type Computer, flashTarget } from "../usb-boards.ts";
 import { picoBehind, type ReleaseImage } from "./release-image.ts";
 
@@ -37,6 +38,8 @@ export async function flashReleaseImage(
     if (target.erase) for (const { offset, bytes } of image.parts) whole.set(bytes, offset);
     const file = uf2OfParts(pico, target.erase ? [{ offset: 0, bytes: whole }] : image.parts);
     const found = await flashTarget(computer, { ...target, boardId: pico.uf2.boardId, title: pico.title });
+    if (image.board !== undefined && !target.erase)
+      await mustKeepBacklog(computer, found.running, { board: image.board, takesUpdates: true });
     const drive = await found.drive();
     await using _flasher = await onlyFlasherOf(drive.path);
     await writeUf2(drive, "release.uf2", file, (written) => show("writing", written / file.length));

@@ -34,6 +34,8 @@ export interface ImageChoice {
 export type ReleaseImage =
   | {
       readonly kind: "uf2";
+      /** The name that a Pico without a radio reports when it runs this image. */
+      readonly board?: string;
       readonly parts: readonly { readonly offset: number; readonly bytes: Uint8Array }[];
     }
   | {
@@ -87,7 +89,7 @@ async function picoImage(release: OpenRelease, { board, revision }: ImageChoice)
   const build = { ...slot, more: await loaderParts(definition, slot, release.nextKey) };
   return async (enrol) => {
     const { base, app, more } = enrol ? enrolling(definition, build, enrol) : build;
-    return { kind: "uf2", parts: [base, app, ...more].sort((a, b) => a.offset - b.offset) };
+    return { kind: "uf2", board: name, parts: [base, app, ...more].sort((a, b) => a.offset - b.offset) };
   };
 }
 
