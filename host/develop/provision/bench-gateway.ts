@@ -93,6 +93,13 @@ export class BenchGateway {
     return holders;
   }
 
+  /** Returns whether this board is the one that the gateway has last heard as one of its devices. */
+  async hasHeard(serial: string): Promise<boolean> {
+    const { bridge, board } = this.#parts;
+    const devices = await bridge.request("devices");
+    return devices.some(({ chipId }) => chipId !== undefined && serialOfChip(board, chipId) === serial);
+  }
+
   register(unit: Unit, serial: string, { isFinished = false, replaces = false }): Promise<Registration> {
     const claim = { device: unit.id, serial, digest: digestOfUnit(unit), isFinished, replaces };
     return this.#parts.bridge.request("device/register", claim);

@@ -7,6 +7,8 @@
  * later step can be done twice, so a board that was unplugged simply begins again. A finished unit is only checked.
  *
  * A Pico in its boot loader does not say who it is, so it is flashed first, with the build of the next unit.
+ *
+ * A board that the gateway has not heard yet is erased, because it may have another unit's settings and totals.
  */
 
 import { hash } from "node:crypto";
@@ -17,11 +19,12 @@ import type { VersionAndRevision } from "../../../protocols/revision.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { whoIsHere } from "../../server/access/local-actor.ts";
 import type { Progress } from "../../terminal/output.ts";
-import { askWhatItRuns, verdictOn } from "../flash/ask-board.ts";
+import { askForHello, askWhatItRuns, verdictOn } from "../flash/ask-board.ts";
+import { askForBacklog } from "../flash/keep-backlog.ts";
 import { flashReleaseImage, type ReleaseTarget } from "../release/flash-release.ts";
 import type { ImageMaker, OpenRelease } from "../release/release-image.ts";
 import type { BoardChoice, Computer } from "../usb-boards.ts";
-import { awaitEsp32Online, type Esp32SetOptions, saveEsp32Wifi } from "../wifi/esp32.ts";
+import { askEsp32Status, awaitEsp32Online, type Esp32SetOptions, saveEsp32Wifi } from "../wifi/esp32.ts";
 import { serialOf, whilePlugged } from "./bench-boards.ts";
 import type { BenchGateway, Holder } from "./bench-gateway.ts";
 import { appendRecords, type UnitRecord } from "./record-file.ts";
@@ -123,9 +126,11 @@ async function setUp(bench: Bench, attempt: Attempt): Promise<[Outcome["outcome"
   attempt.unit = unit;
   if (holder !== undefined && !holder.isUnfinished && !replaces)
     return ["unchanged", await checkAgain(bench, attempt, unit, holder)];
+  const erases = await needsErasing(bench, attempt, unit);
+  if (erases && holder?.serial !== serial) await mustHaveNoBacklog(bench, attempt);
   await gateway.register(unit, serial, { replaces });
   attempt.isRegistered = true;
-  if (!(await hasBuild(bench, attempt, unit))) await flash(bench, attempt, unit);
+  if (erases || !(await hasBuild(bench, attempt, unit))) await flash(bench, attempt, unit, erases);
   await connect(bench, attempt, unit);
   mustRun(release, unit, await gateway.awaitBoard(unit.id, serial));
   await gateway.describe(unit);
@@ -193,6 +198,26 @@ async function checkAgain(bench: Bench, attempt: Attempt, unit: Unit, { digest }
   }
 }
 
+async function needsErasing(
+  { gateway, wifi, computer }: Bench,
+  { flashed, serial = "" }: Attempt,
+  unit: Unit,
+): Promise<boolean> {
+  if (gateway.isLinked(unit.id, serial) || (await gateway.hasHeard(serial))) return false;
+  if (flashed === undefined) return true;
+  // A blank Pico is spared a second flash. A Pico W does not tell its boots, but keeps the network of its last unit.
+  if (wifi) return (await askEsp32Status({ port: serial }, computer)) !== "off";
+  return (await askForHello(computer, serial))?.boot !== 1;
+}
+
+/** Only a Pico without a radio says whether it has one. */
+async function mustHaveNoBacklog({ wifi, computer }: Bench, { serial = "" }: Attempt): Promise<void> {
+  if (wifi || (await askForBacklog(computer, serial)) === undefined) return;
+  throw requestError(
+    `The board ${serial} has readings that no gateway has stored yet, and provisioning would erase them. Connect it to its gateway until it has delivered them. To give them up, run \`tardi flash --erase\` with this release, and provision the board right afterwards.`,
+  );
+}
+
 /** The gateway keeps the port of a board at a cable open, so that board cannot be sent to its boot loader. */
 async function hasBuild(
   { gateway, release }: Bench,
@@ -212,11 +237,11 @@ async function hasBuild(
   );
 }
 
-async function flash(bench: Bench, attempt: Attempt, unit: Unit): Promise<void> {
+async function flash(bench: Bench, attempt: Attempt, unit: Unit, erase = false): Promise<void> {
   const { images, gateway, target, computer, progress } = bench;
   const make = images.get(unit.revision) as ImageMaker;
   const image = await make(bench.enrols ? await gateway.enrolmentCode() : undefined);
-  const findPort = await flashReleaseImage(image, { ...target, ...attempt.place }, computer, progress);
+  const findPort = await flashReleaseImage(image, { ...target, ...attempt.place, erase }, computer, progress);
   attempt.flashed = unit;
   attempt.base = image.kind === "esp" ? image.base : undefined;
   const port = await findPort();

@@ -103,6 +103,11 @@ export async function brokerPlaceOf(device: string, options: Esp32SetOptions): P
   return place;
 }
 
+/** Returns the board's own words, which are "off" if it has no network. */
+export function askEsp32Status(options: Esp32Options, computer: Computer): Promise<string> {
+  return withConsole(options, computer, (send) => send(STATUS_LINE));
+}
+
 /** Resolves once the broker has accepted the board, and rejects with what is in the way. With `asksApp`, the result says what it runs. */
 export async function awaitEsp32Online(
   options: Esp32Options,

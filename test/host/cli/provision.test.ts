@@ -288,9 +288,14 @@ test("an id keeps its board, and a board its id, until somebody replaces or remo
       { ...site.wifi, port: SOCKET, id: "pit", revision: "b", set: ["start=2.5 m"], ...options },
       given,
     );
+  // A board is erased when it gets its id, and never again.
+  const savedAt = old.rom.flash.length - 1;
+  old.rom.flash[savedAt] = 0;
   bench.plug(old);
   await expect(run({}, { password: "short" })).rejects.toThrow("8 to 63");
   expect(await run({})).toMatch(/pit is the board 84:f7:03:00:00:01.*good$/s);
+  expect(old.rom.flash[savedAt]).toBe(0xff);
+  old.rom.flash[savedAt] = 0;
   await site.cli.prints("shadow set pit start=99", "start");
   const before = [site.logins(), site.recordText(), old.saves];
   expect(await run({})).toMatch(/Nothing was changed.*good$/s);
@@ -299,7 +304,7 @@ test("an id keeps its board, and a board its id, until somebody replaces or remo
   bench.plug(spare);
   expect(await run({})).toMatch(/pit is the board 84:f7:03:00:00:01 already.*--replace.*bad$/s);
   expect([site.logins(), site.recordText(), old.saves, spare.isRunning]).toEqual([...before, false]);
-  expect(site.gateway().shadow("pit").reported.start).toBe(99);
+  expect([site.gateway().shadow("pit").reported.start, old.rom.flash[savedAt]]).toEqual([99, 0]);
 
   expect(await run({ replace: true })).toMatch(/It replaces the board 84:f7:03:00:00:01.*good$/s);
   expect(site.gateway().devices()).toMatchObject([
