@@ -46,7 +46,7 @@ export function droppedFieldNote({ present, next }: ValueChange, field: string, 
 }
 
 /** Somebody may have set a value at the board, so it counts as set unless it is known to be the default, or an empty list. */
-function isSet({ declared, value, asked, isDecided }: PresentValue): boolean {
+export function isSet({ declared, value, asked, isDecided }: PresentValue): boolean {
   if (Array.isArray(value)) return value.length > 0 || asked !== undefined;
   return isDecided || value === undefined || value !== declared?.initial;
 }

@@ -9,6 +9,7 @@ import type { BuildNeeds, SavedDeclaration } from "../../../../../protocols/rele
 import { misfitOf } from "../../../../model/app-data/forms.ts";
 import { spellingOf } from "../../../../model/units.ts";
 import { comparedValues, formerGroupNote, isOfTakenGroup, placeNote, storedNote } from "./former-places.ts";
+import { gainedUnitNote } from "./gained-units.ts";
 import {
   inNewUnit,
   isOtherUnit,
@@ -82,6 +83,8 @@ function notesOfValue(subject: ValueChange, unit: Unit, isForced: boolean): read
   const units = unitsOf(subject);
   const meaning = meaningNotes(subject, units);
   if (meaning.some(({ kind }) => kind === "left-out")) return meaning;
+  const gained = isForced ? [] : units.flatMap((one) => gainedUnitNote(subject, one, unit) ?? []);
+  if (gained.length > 0) return gained;
   const [own] = units as readonly [Units];
   const converted = units.filter(({ from, to }) => isOtherUnit(from, to));
   const notes = [

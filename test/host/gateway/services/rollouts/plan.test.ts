@@ -94,7 +94,7 @@ test.each<[string, string | undefined, Partial<SavedDeclaration>, boolean, RegEx
     /^change: .* 2500 mm\nunchecked: .* noted the units/,
   ],
   ["is not converted twice", "mm", { ...IN_MM, wasUnit: "cm" }, true, /^left-out: .*`wasUnit: "mm"`/],
-  ["may have no unit", undefined, {}, true, /^unchecked: The device does not report the unit of `start`/],
+  ["may have no unit", undefined, {}, true, /^left-out: `start` was saved without a unit/],
   [
     "cannot go to an app without checks",
     "cm",
@@ -106,6 +106,23 @@ test.each<[string, string | undefined, Partial<SavedDeclaration>, boolean, RegEx
   const states = [{ name: "start", kind: "state", ...(unit && { unit }) }] as const;
   const release = releaseOf(5, { saved: [{ ...START, ...next }], checksSavedValues });
   expect(linesOf({ ...set(250), states }, { release })).toMatch(wanted);
+});
+
+test.each<[string, Partial<Unit>, Partial<SavedDeclaration>, boolean, RegExp]>([
+  [
+    "is left out",
+    set(250),
+    {},
+    false,
+    /^left-out: `start` was saved without a unit.*`wasUnit: "mm"`. now 250$/,
+  ],
+  ["passes with wasUnit", set(250), { wasUnit: "mm" }, false, /^$/],
+  ["passes by force", set(250), {}, true, /^$/],
+  ["passes if nobody has set it", { reported: { start: 120 } }, {}, false, /^change: The default/],
+])("a value that gains a unit %s", (_, unit, next, force, wanted) => {
+  const { unit: _unit, ...bare } = START;
+  const release = releaseOf(5, { saved: [{ ...START, ...IN_MM, ...next }] });
+  expect(linesOf(unit, { kept: [releaseOf(1, { saved: [bare] })], release, force })).toMatch(wanted);
 });
 
 const RECORD = { name: "band", type: "record", fields: [{ name: "low", type: "number" }] } as const;
