@@ -189,6 +189,8 @@ export class CatchUp {
         release,
         sequence,
         ...(kept.bringsFirmware && { bringsFirmware: true }),
+        // No plan can check the settings of a C program, which a forced firmware gives up (program-settings.ts).
+        ...(kept.bringsFirmware && kept.force && { force: true }),
         firmware,
         target,
         by,

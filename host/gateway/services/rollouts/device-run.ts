@@ -19,6 +19,7 @@ import {
   unfitValuesOf,
   watched,
 } from "./device-figures.ts";
+import { lostSettingsOf, programSettingsOf } from "./program-settings.ts";
 import { isStoredAs, type Report, type Rollout } from "./records.ts";
 
 /** For a device to be heard by a node that has just taken it over. */
@@ -106,17 +107,18 @@ export class DeviceRun {
     if (report.phase === "failed") return { ...report, settled: step };
     if (report.phase === "updated") return this.#judge(rollout, row, report);
     if (!isFollowed) return state === "watching" ? { ...report, settled: step } : report;
+    if (report.phase !== "untouched") return this.#update(rollout, row, report);
     // Stored before anything is sent, so that a revert need not wait for an untouched device.
-    if (report.phase === "untouched")
-      return {
-        phase: "waiting",
-        ...(row.chipId ? { chipId: row.chipId } : {}),
-        before: baseline(queries, row, withWatchFor(row, rollout), {
-          nowMs: clock.wallMs(),
-          reverted: this.#reverted,
-        }),
-      };
-    return this.#update(rollout, row, report);
+    const settings = rollout.bringsFirmware && !rollout.force ? programSettingsOf(row) : [];
+    return {
+      phase: "waiting",
+      ...(row.chipId ? { chipId: row.chipId } : {}),
+      ...(settings.length > 0 && { settings }),
+      before: baseline(queries, row, withWatchFor(row, rollout), {
+        nowMs: clock.wallMs(),
+        reverted: this.#reverted,
+      }),
+    };
   }
 
   /** The device's log has a new crash. */
@@ -191,7 +193,7 @@ export class DeviceRun {
     // Where it crashed before as well, the counts decide at the end of the watch.
     const mustRead = report.before?.crash === undefined && this.#takeUnread();
     const [crash] = mustRead ? this.#crashes(rollout, row, report) : [];
-    const problem = crash?.text ?? breakdownOf(row, rollout, report);
+    const problem = crash?.text ?? breakdownOf(row, rollout, report) ?? lostSettingsOf(row, report.settings);
     if (problem !== undefined) return this.#fail(report, problem);
     return rollout.state === "watching"
       ? this.#watch(withWatchFor(row, rollout), row, report)

@@ -9,6 +9,7 @@
  */
 import type { PlanFinding } from "../../../model/service/rollout-plan.ts";
 import type { DevicePhase, RolloutPolicy, RolloutView } from "../../../model/service/rollouts.ts";
+import type { ProgramSetting } from "./program-settings.ts";
 
 export const LIST_KEY = "rollouts/list";
 
@@ -61,6 +62,8 @@ export interface Report {
   readonly updatedMs?: number;
   readonly problem?: string;
   readonly before?: Figures;
+  /** The settings that the device's C program had before a new firmware. */
+  readonly settings?: readonly ProgramSetting[];
   readonly after?: Figures;
 }
 

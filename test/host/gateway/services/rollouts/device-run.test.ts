@@ -108,6 +108,26 @@ test.each<[Report, Partial<Rollout>, boolean, Report]>([
   expect([await next(9000, change, isInHours), calls]).toEqual([wanted, []]);
 });
 
+const TARGET = { name: "target", kind: "state", unit: "Cel", isOfProgram: true, isReadOnly: false } as const;
+
+test.each<[string, object, Partial<Rollout>, Report["phase"]]>([
+  ["keeps", {}, {}, "updated"],
+  ["renames", { name: "setpoint" }, {}, "failed"],
+  ["changes the unit of", { unit: "K" }, {}, "failed"],
+  ["narrows", {}, {}, "failed"],
+  ["is forced, and renames", { name: "setpoint" }, { force: true }, "updated"],
+])("a firmware that %s a setting of its C program", async (deed, change, options, phase) => {
+  const { next, calls, row } = open(undefined, { reported: { version: 1, entries: {}, states: [TARGET] } });
+  const round = () => next(0, { bringsFirmware: true, ...options });
+  await round();
+  await round();
+  row.reported = { ...row.reported, states: [{ ...TARGET, ...change }] };
+  if (deed === "narrows") row.unfit = { life: row.life, boot: row.helloBoot, names: ["target"] };
+  calls[0]?.resolve({ outcome: "confirmed" });
+  const { phase: reached, problem = "" } = await round();
+  expect([reached, problem.includes("saved for target")]).toEqual([phase, phase === "failed"]);
+});
+
 test("a removed device delays nobody, and nor does one that has delayed the step before", async () => {
   expect(await open(undefined, { isRemoved: true }).next(0)).toEqual({
     phase: "skipped",
