@@ -6,6 +6,7 @@
 import { readSheet } from "read-excel-file/node";
 import { expect, test, vi } from "vitest";
 import { openFarm, VOLTS } from "../support/installations/fish-farm.ts";
+import { draftRelease } from "../support/updates/draft-release.ts";
 
 vi.setConfig({ testTimeout: 240_000 });
 
@@ -312,7 +313,8 @@ test("12. an update waits for its hours and for a meal, keeps the air on, and ke
   simulation.always("an aerator runs", () => air() !== "");
   const device = () => site.gateway.device("tank");
   const boot = device()?.boot;
-  await tank.update("1.1.0", undefined, { from: "02:00", to: "03:00", zone: "Europe/Berlin" });
+  const release = await draftRelease("1.1.0", "test/fixtures/apps/farm-tank/app.ts");
+  await tank.update(release, undefined, { from: "02:00", to: "03:00", zone: "Europe/Berlin" });
   const phases = async () => (await read("firmware")).rollouts[0]?.waves;
   await simulation.until(() => meals.length === 1, "5m");
   expect(await phases()).toEqual([{ untouched: 1 }]);

@@ -7,6 +7,7 @@ import type { Relay } from "../../../../boards/parts/relay.ts";
 import { createSimulation } from "../../../../host/exports/testing.ts";
 import type { Board } from "../../../../host/simulation/tools/site/devices/board.ts";
 import { appWriter } from "../../../support/boards/written-app.ts";
+import { draftRelease } from "../../../support/updates/draft-release.ts";
 
 const write = appWriter();
 const CAPABILITIES = ["shadow", "storage", "commands", "pins", "log"];
@@ -68,7 +69,7 @@ async function open(app = FIRST) {
     alerts: () =>
       site.gateway.alerts().flatMap((one) => (one.clearedMs ? [] : `${one.message} ${one.cause}`)),
     update: async (version: string, next: string): Promise<void> => {
-      await board.update(version, next);
+      await board.update(await draftRelease(version, next));
       await pass("15m");
     },
     revert: async (id: number): Promise<void> => {
@@ -81,7 +82,7 @@ async function open(app = FIRST) {
 test("a band stays a difference from °C through K to °F and back, and goes to °F only through K", async () => {
   const { board, set, ask, reported, update, revert } = await open();
   await set({ band: 2 });
-  await expect(board.update("1.1.0", THIRD)).rejects.toThrow(
+  await expect(board.update(await draftRelease("1.1.0", THIRD))).rejects.toThrow(
     "35.6 °F as a temperature, but 3.6 °F as a difference",
   );
   await update("1.2.0", SECOND);

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** A lift station with real firmware is updated from cm to mm, and then replaced by boards that still count in cm. */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,6 +8,8 @@ import { createSimulation } from "../../../../host/exports/testing.ts";
 import type { Board } from "../../../../host/simulation/tools/site/devices/board.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
 import { createAppFolder } from "../../../support/boards/app-folder.ts";
+import { byTier } from "../../../support/tier.ts";
+import { draftRelease } from "../../../support/updates/draft-release.ts";
 
 const SETTINGS = `site: lift
 alerts:
@@ -76,11 +79,13 @@ async function open(nodes: number) {
 }
 
 test("a replacement of another version gets settings and totals in its units, and starts nothing", async () => {
-  const { site, board, ask, device, pass, command, totals, alerts } = await open(3);
+  const { site, board, ask, device, pass, command, totals, alerts } = await open(
+    byTier({ short: 1, hunt: 3 }),
+  );
   await command("calibrate-probe", { reference: 200 });
   await command("work", { amount: 500 });
   await ask("shadow/set", { desired: { doses: [{ amount: 2 }] }, enforce: true });
-  await board.update("1.1.0", join(SECOND, "app.ts"));
+  await board.update(await draftRelease("1.1.0", join(SECOND, "app.ts")));
   await pass("15m");
   const doses = [{ amount: 2000 }];
   expect(site.gateway.shadow("pit").tables?.doses).toEqual({ reported: doses, desired: doses });
@@ -212,14 +217,14 @@ test.each([
 
 test("a change at a new board whose app is on trial stands, also if the board and the gateway restart", async () => {
   const { site, board, device, pass, command } = await open(1);
-  await board.update("1.1.0", join(SECOND, "app.ts"));
+  await board.update(await draftRelease("1.1.0", join(SECOND, "app.ts")));
   await pass("15m");
   // The spare's app has no room for this value, and its update has.
   await command("dig", { to: 5000 });
   await pass("1m");
   board.replace();
   await pass("2m");
-  await board.update("1.2.0", join(SECOND, "app.ts"));
+  await board.update(await draftRelease("1.2.0", join(SECOND, "app.ts")));
   while (device()?.version !== "1.2.0") await pass(50);
   await pass("1s");
   await command("dig", { to: 700 });
