@@ -7,7 +7,7 @@ import { parse, stringify } from "yaml";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { ROOT } from "../support/processes.ts";
-import { SiteNode } from "../support/site/site-node.ts";
+import { QuickSiteNode } from "../support/site/quick-site-node.ts";
 
 const root = scratchFolder();
 const PATIENCE = { timeout: 60_000, interval: 300 };
@@ -15,7 +15,7 @@ const PATIENCE = { timeout: 60_000, interval: 300 };
 test("an iSpindel's request reaches the exports, and a brewer's note has her name", {
   timeout: 300_000,
 }, async () => {
-  const node = new SiteNode(root, "cellar", await freePorts(3));
+  const node = new QuickSiteNode(root, "cellar", await freePorts(3));
   const [mqtt, http, listener] = node.ports;
   const settings = parse(readFileSync(join(ROOT, "docs/examples/brewery/tardigrade.yaml"), "utf8"));
   settings.mqtt.port = mqtt;

@@ -5,6 +5,7 @@ import { every } from "../../../host/io/every.ts";
 import type { AlertSettings, Notification, Receiver } from "../../../host/model/alerts/settings.ts";
 import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
 import { GatewayWorld, SITE } from "./gateway-world.ts";
+import { SparseRoutine } from "./sparse-routine.ts";
 
 export const MINUTE = 60_000;
 export const HOUR = 60 * MINUTE;
@@ -22,11 +23,16 @@ export function pager(name: string, more: Partial<Receiver> = {}) {
   return receiver;
 }
 
-export async function alertRig(settings: Partial<AlertSettings> = {}, more: Partial<GatewayOptions> = {}) {
+/** With `tickMs`, the gateway ticks only that often. */
+export async function alertRig(
+  settings: Partial<AlertSettings> = {},
+  { tickMs, ...more }: Partial<GatewayOptions> & { readonly tickMs?: number } = {},
+) {
   const world = new GatewayWorld(1, { isPure: true });
   const phone = pager("phone");
   const alerts = { settings: () => ({ ...settings, receivers: [phone, ...(settings.receivers ?? [])] }) };
-  let clock = new SkewedClock(world.clock);
+  const newClock = () => (tickMs ? new SparseRoutine(world.clock, tickMs) : new SkewedClock(world.clock));
+  let clock = newClock();
   await world.open({ alerts, clock, ...more });
   const dead = new Set<string>();
   return {
@@ -36,7 +42,7 @@ export async function alertRig(settings: Partial<AlertSettings> = {}, more: Part
     jumpWall: (ms: number) => clock.jumpWall(ms),
     powerCut: async (clockOffMs = 0) => {
       clock.end();
-      clock = new SkewedClock(world.clock);
+      clock = newClock();
       clock.jumpWall(clockOffMs);
       await world.crash("power", { alerts, clock, ...more });
     },

@@ -63,10 +63,10 @@ test("a site of three reports a blackout once, and not the absence of one node",
   site.cutPower(310);
   await site.pass(340);
   expect(lines()).toEqual([]);
-  await blackOut(180, 70);
+  await blackOut(20, 70);
   site.cutPower(20);
   await site.pass(60);
-  expect(lines()).toEqual(["firing critical Nothing was watched for 3 h"]);
+  expect(lines()).toEqual(["firing critical Nothing was watched for 20 min"]);
 });
 
 test("the watchdog is called each minute, but not while the disk is full or a receiver fails", async () => {

@@ -2,7 +2,7 @@
 /** The alert for a battery that will be empty soon. */
 import { expect, test } from "vitest";
 import { dailyLoss } from "../../../../host/gateway/alerts/watches/battery-forecast.ts";
-import { alertRig, HOUR } from "../../../support/gateway/alert-rig.ts";
+import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 
 const DAY = 24 * HOUR;
 const coldNights = (days: number): number => 6 * Math.sin(2 * Math.PI * days);
@@ -24,7 +24,7 @@ test.each<[string, (days: number) => number, number | undefined]>([
 });
 
 test("a draining battery raises one alert, which outlasts a restart and ends with a new battery", async () => {
-  const { world, phone, pass, powerCut, open } = await alertRig();
+  const { world, phone, pass, powerCut, open } = await alertRig({}, { tickMs: 3 * MINUTE });
   const device = (id: string, name: string) => world.device(id, { metrics: [{ name, unit: "%" }] });
   const [door, window, tank] = [
     await device("door", "battery"),

@@ -9,7 +9,7 @@ async function diskRig(freeGbAt: (hours: number) => number) {
   let hours = (): number => 0;
   const learning = { forecast: vi.fn(forecast), oddOnes };
   const machine = () => ({ diskFreeBytes: 1e9 * freeGbAt(hours()) + 1e7 * Math.sin(hours() ** 2) });
-  const rig = await alertRig({}, { machine, insight: { learning } });
+  const rig = await alertRig({}, { machine, insight: { learning }, tickMs: MINUTE });
   hours = () => rig.world.clock.monotonicMs() / HOUR;
   const passHours = async (count: number): Promise<void> => {
     await rig.pass(count * HOUR + 5 * MINUTE);

@@ -86,8 +86,8 @@ test("a setting that is changed all day is no suspect, unless its value is new o
   const { world, pass, open, device } = await alertRig(WARM);
   let celsius = 4;
   await device("freezer", { value: () => celsius + world.random.unit() });
-  await device("fridge");
-  await device("oven", { app: "oven" });
+  await device("fridge", { everyMs: 50_000 });
+  await device("oven", { app: "oven", everyMs: 50_000 });
   await pass(MINUTE);
   for (const lamp of [10, 90, 30, 70]) {
     void world.gateway.setDesired("fridge", { lamp });

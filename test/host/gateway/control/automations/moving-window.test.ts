@@ -7,19 +7,24 @@ import { Formula } from "../../../../../host/gateway/control/expressions/formula
 import type { GatewayHost } from "../../../../../host/gateway/feature-api/feature.ts";
 import { GatewayWorld } from "../../../../support/gateway/gateway-world.ts";
 import { plainSources } from "../../../../support/gateway/plain-world.ts";
+import { SparseRoutine } from "../../../../support/gateway/sparse-routine.ts";
 
 test.each([
   ["20m", 60_000],
   ["25h", 3_900_000],
 ])("a window of %s includes a reading that arrives after newer ones", async (span, everyMs) => {
-  const world = new GatewayWorld();
+  const world = new GatewayWorld(1, { isPure: true });
   const { clock } = world;
   let host!: GatewayHost;
   const keepHost = (given: GatewayHost) => {
     host = given;
     return { name: "probe" };
   };
-  await world.open({ sources: plainSources(), features: [keepHost] });
+  await world.open({
+    sources: plainSources(),
+    features: [keepHost],
+    clock: new SparseRoutine(clock, everyMs / 30),
+  });
   const client = world.broker.connect({ clientId: "bridge" });
   const send = async (power: number, ageMs = 0, pauseMs = everyMs - 1000) => {
     const payload = JSON.stringify({ power, last_seen: new Date(clock.wallMs() - ageMs) });
