@@ -1,11 +1,8 @@
 // @module-tag long
-/** Each order of events that has failed for a reason of its own, and a sample of all others. */
+/** Each order of events that has failed for a reason of its own. every.test.ts plays the others. */
 import { test } from "vitest";
 import { expectOrdersToPass } from "../../../../support/orders/expect-orders.ts";
-import { enumerate, SETTINGS, storyOf } from "../../../../support/orders/orders.ts";
-
-/** A prime does not keep step with the list of events. */
-const SAMPLE_EVERY = 139;
+import { storyOf } from "../../../../support/orders/orders.ts";
 
 test.each([
   ["a bridge's old cache is no reading", "zigbee embedded bridge-crash"],
@@ -81,7 +78,3 @@ test.each([
   ["neither is an outage of its broker", "discovered external broker-stop sensor-crash wet"],
   ["a switch that has died without a last will stops its pump", "tasmota external broker-crash sensor-crash"],
 ])("%s: %s", (_, order) => expectOrdersToPass([storyOf(order)]));
-
-test.each(SETTINGS)("a sample of the orders passes for $family on an $broker broker", (setting) =>
-  expectOrdersToPass(enumerate(setting, 3).filter((_, at) => at % SAMPLE_EVERY === SAMPLE_EVERY - 1)),
-);
