@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from "vitest";
 import { CLIENTS_MAX, HEARTBEAT_MS, QUEUE_EVENTS_MAX } from "../../../host/api/event-stream.ts";
 import { type ApiRig, apiRig } from "../../support/gateway/api-rig.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Linked brokers behave as one towards their clients, also through cuts and power cuts. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { QUEUE_MESSAGES_MAX, QUEUE_MS } from "../../../host/broker/mesh/sender.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the commands for alerts, insight, traces and logs ask a gateway, and what they print. */
 
 import { describe, expect, onTestFinished, test, vi } from "vitest";

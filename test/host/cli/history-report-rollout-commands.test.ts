@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the commands for stored readings, reports and rollouts ask a gateway, and what they print. */
 
 import { writeFileSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** Values that are copied from a manual get the right result, or a message with the remedy. */
 import { expect, test, vi } from "vitest";

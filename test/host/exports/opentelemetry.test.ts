@@ -1,3 +1,4 @@
+// @module-tag slow
 /** tardigrade/opentelemetry with OpenTelemetry's own SDK. */
 import { EventEmitter, once } from "node:events";
 import { createServer } from "node:http";

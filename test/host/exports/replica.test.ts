@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The CRDTs of assembly/replica through their entry point: the laws of a merge, and models that keep all. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";

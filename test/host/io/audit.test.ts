@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The audit's files: what is changed, taken out or cut off shows; nothing unread makes room for a flood. */
 import {
   appendFileSync,

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The sending side of QoS 2 beside receivers of many habits, in simulated time, over the forwarder's real
  * journal.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** tardigrade/channels beside the Go specification: "Channel types", "Close" and "Select statements". */
 import { EventEmitter } from "node:events";
 import { threadId } from "node:worker_threads";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A store that has any part of a series has all of it after it went through another's slices. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** tardigrade/transactions as a program uses it: real folders, HTTP and a broker. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from "vitest";
 import { type BulkheadOptions, createBulkhead } from "../../../../host/core/policy/bulkhead.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Acknowledged, silenced, escalated, sent again: with who and when, and across power cuts. */
 import { expect, test } from "vitest";
 import { replaceFile } from "../../../../host/io/replace-file.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Each recipient gets each notification once, the critical ones first, and a backlog as one message. */
 import { expect, test } from "vitest";
 import { AlertManager } from "../../../../host/gateway/alerts/alert-manager.ts";

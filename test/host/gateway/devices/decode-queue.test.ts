@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from "vitest";
 import { DecodeQueue, WAITING_BYTES_MAX } from "../../../../host/gateway/devices/plain/decode-queue.ts";
 import type { Decoder } from "../../../../host/gateway/devices/plain/decoder.ts";

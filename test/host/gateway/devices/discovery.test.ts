@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Home Assistant's discovery as an input. The messages have the keys, topics and templates that each
  * firmware's source code writes. The names, numbers and addresses in them are made up.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the families do across several messages: announcements, renames, children, events and layouts. */
 import { describe, expect, test } from "vitest";
 import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";

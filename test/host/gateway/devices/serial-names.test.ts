@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Two boards whose cables changed places, and boards that were replaced: names and histories stay apart. */
 import { describe, expect, test } from "vitest";
 import type { VirtualBoard } from "../../../../boards/simulators/virtual/board.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Messages that hold only readings wait for the next shared sync. Nobody may notice, except in the CPU time. */
 import { expect, test } from "vitest";
 import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What a client hears on the topics of one gateway, and of a site. */
 import { expect, test } from "vitest";
 import type { AccessFile } from "../../../../host/access/access-file.ts";

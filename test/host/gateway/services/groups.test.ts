@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Tags that people give to devices, and what is done to all of a tag at once. */
 import { describe, expect, test } from "vitest";
 import { Audit, type AuditEntry } from "../../../../host/access/audit.ts";

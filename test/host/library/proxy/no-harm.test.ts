@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The proxy's protections must not harm a service that is healthy. */
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";

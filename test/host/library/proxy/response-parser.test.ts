@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The proxy's response parser against Node's own (llhttp), on generated responses that arrive in pieces. */
 import assert from "node:assert/strict";
 import { request } from "node:http";

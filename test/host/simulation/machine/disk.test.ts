@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from "vitest";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 import { SimulatedCrash, SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";

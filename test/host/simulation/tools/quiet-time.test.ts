@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A simulation skips the routine work for which nothing is due. Nobody may be able to tell that from the results. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

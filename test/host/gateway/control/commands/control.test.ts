@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Shadows, commands, bridge requests, events and alerts of a running gateway. */
 import { describe, expect, test } from "vitest";
 import type { GatewayEvent } from "../../../../../host/model/service/service.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A tag keeps a release, and its new and returning devices catch up. */
 import { expect, test } from "vitest";
 import { rolloutText } from "../../../../../host/terminal/rollout-text.ts";
