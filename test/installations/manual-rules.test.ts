@@ -1,7 +1,9 @@
 // @module-tag slow
+// @module-tag release
 /**
  * Each rule of the manual and its examples that switches a load runs as it is written, through a dead sensor, an outage
- * of the network and a crash of the gateway. The judge sees only the outputs at their devices.
+ * of the network and a crash of the gateway. The judge sees only the outputs at their devices. The short
+ * run gives each rule one of its faults, and the rules take them in turn.
  */
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
@@ -9,6 +11,7 @@ import type { Value } from "../../protocols/messages.generated.ts";
 import { ExampleSite, type Values } from "../support/automations/example-site.ts";
 import { blocks, documents, read } from "../support/documents.ts";
 import { repositoryFiles } from "../support/repository-files.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 interface Example {
   /** The loads, each as its device and its state. */
@@ -139,71 +142,87 @@ test("each entry that the manual shows has a story here", () => {
   expect([...SHOWN.keys()].sort()).toEqual(Object.keys(EXAMPLES).sort());
 });
 
-describe.each(Object.entries(EXAMPLES))("%s", (key, example) => {
-  const { loads, go = {}, stop = {}, at, minutes, blind, levels: [on, off] = [true, false] } = example;
+describe.each(Object.entries(EXAMPLES).map((entry, number) => [...entry, number] as const))(
+  "%s",
+  (key, example, number) => {
+    const { loads, go = {}, stop = {}, at, minutes, blind, levels: [on, off] = [true, false] } = example;
 
-  async function open() {
-    const dueMs = Date.parse(`2026-01-05T${at ?? "09:00"}Z`);
-    const startsAt = new Date(dueMs - 60_000 * LEAD_MINUTES).toISOString().slice(11, 16);
-    const made = new ExampleSite(SHOWN.get(key) ?? {}, startsAt);
-    const { site } = made;
-    for (const [id, values] of Object.entries(example.first ?? go)) made.addSensor(id, values);
-    for (const [id, state] of Object.entries(loads)) made.addLoad(id, state, off);
-    await site.open();
-    await site.pass(90);
-    for (const device of example.tag ? Object.keys(go) : [])
-      await site.request("device/note", { device, addTags: [example.tag] });
-    for (const [device, state] of example.isByHand ? Object.entries(loads) : [])
-      await site.request("shadow/set", { device, desired: { [state]: on } });
-    const outputs = () => [...new Set(Object.entries(loads).map(([id, state]) => made.outputOf(id, state)))];
-    const passUntil = (minute: number) => site.world.pass(dueMs + 60_000 * minute - site.world.nowMs);
-    /** Returns every value that a load has during these minutes. */
-    const watch = async (length: number) => {
-      const seen = new Set(outputs());
-      for (let left = 6 * length; left > 0; left -= 1) {
-        await site.pass(10);
-        for (const value of outputs()) seen.add(value);
-      }
-      return [...seen];
-    };
-    const start = async () => {
-      await passUntil(0);
-      made.sense(go);
-      await passUntil(2);
-      expect(outputs()).toEqual([on]);
-    };
-    const killSensors = () => Object.keys(go).map((id) => site.inject("power cut", { at: id }));
-    return { site, made, watch, start, passUntil, killSensors };
-  }
+    const faults = [
+      "crash",
+      "network outage",
+      ...(example.go && at ? ["early dead sensor"] : []),
+      ...(example.go ? ["dead sensor"] : []),
+    ];
+    const plays = (fault: string): boolean => IS_HUNT || fault === faults[number % faults.length];
 
-  if (example.go)
-    test("a sensor dies while the load runs", async () => {
-      const { site, watch, start, killSensors } = await open();
-      await start();
-      killSensors();
-      await site.pass(60 * (minutes ?? MISSED_MINUTES));
-      expect(await watch(10)).toEqual([blind === undefined ? off : on]);
-      expect(site.phoneLines().join()).toMatch(/is silent|not answer/);
-    });
+    async function open() {
+      const dueMs = Date.parse(`2026-01-05T${at ?? "09:00"}Z`);
+      const startsAt = new Date(dueMs - 60_000 * LEAD_MINUTES).toISOString().slice(11, 16);
+      const made = new ExampleSite(SHOWN.get(key) ?? {}, startsAt);
+      const { site } = made;
+      for (const [id, values] of Object.entries(example.first ?? go)) made.addSensor(id, values);
+      for (const [id, state] of Object.entries(loads)) made.addLoad(id, state, off);
+      await site.open();
+      await site.pass(90);
+      for (const device of example.tag ? Object.keys(go) : [])
+        await site.request("device/note", { device, addTags: [example.tag] });
+      for (const [device, state] of example.isByHand ? Object.entries(loads) : [])
+        await site.request("shadow/set", { device, desired: { [state]: on } });
+      const outputs = () => [
+        ...new Set(Object.entries(loads).map(([id, state]) => made.outputOf(id, state))),
+      ];
+      const passUntil = (minute: number) => site.world.pass(dueMs + 60_000 * minute - site.world.nowMs);
+      /** Returns every value that a load has during these minutes. */
+      const watch = async (length: number) => {
+        const seen = new Set(outputs());
+        for (let left = 6 * length; left > 0; left -= 1) {
+          await site.pass(10);
+          for (const value of outputs()) seen.add(value);
+        }
+        return [...seen];
+      };
+      const start = async () => {
+        await passUntil(0);
+        made.sense(go);
+        await passUntil(2);
+        expect(outputs()).toEqual([on]);
+      };
+      const killSensors = () => Object.keys(go).map((id) => site.inject("power cut", { at: id }));
+      return { site, made, watch, start, passUntil, killSensors };
+    }
 
-  if (example.go && at)
-    test("a dead sensor's last reading starts nothing", async () => {
-      const { watch, passUntil, killSensors } = await open();
-      await passUntil(-MISSED_MINUTES - 1);
-      killSensors();
-      expect(await watch(MISSED_MINUTES + 10)).toEqual([off]);
-    });
+    if (example.go && plays("dead sensor"))
+      test("a sensor dies while the load runs", async () => {
+        const { site, watch, start, killSensors } = await open();
+        await start();
+        killSensors();
+        await site.pass(60 * (minutes ?? MISSED_MINUTES));
+        expect(await watch(10)).toEqual([blind === undefined ? off : on]);
+        expect(site.phoneLines().join()).toMatch(/is silent|not answer/);
+      });
 
-  test.each(["network outage", "crash"] as const)("the load's time ends during a %s", async (fault) => {
-    const { site, made, watch, start } = await open();
-    await start();
-    const targets = fault === "crash" ? site.nodes : site.devices;
-    const ends = targets.map((target) => site.inject(fault, { at: target }));
-    await site.pass(60);
-    made.sense(stop);
-    await site.pass(60 * ((minutes ?? 0) + 10));
-    for (const end of ends) end();
-    await site.pass(60 * SETTLE_MINUTES);
-    expect(await watch(10)).toEqual([off]);
-  });
-});
+    if (example.go && at && plays("early dead sensor"))
+      test("a dead sensor's last reading starts nothing", async () => {
+        const { watch, passUntil, killSensors } = await open();
+        await passUntil(-MISSED_MINUTES - 1);
+        killSensors();
+        expect(await watch(MISSED_MINUTES + 10)).toEqual([off]);
+      });
+
+    test.each((["network outage", "crash"] as const).filter(plays))(
+      "the load's time ends during a %s",
+      async (fault) => {
+        const { site, made, watch, start } = await open();
+        await start();
+        const targets = fault === "crash" ? site.nodes : site.devices;
+        const ends = targets.map((target) => site.inject(fault, { at: target }));
+        await site.pass(60);
+        made.sense(stop);
+        await site.pass(60 * ((minutes ?? 0) + 10));
+        for (const end of ends) end();
+        await site.pass(60 * SETTLE_MINUTES);
+        expect(await watch(10)).toEqual([off]);
+      },
+    );
+  },
+);

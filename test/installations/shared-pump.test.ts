@@ -1,14 +1,17 @@
 // @module-tag slow
+// @module-tag release
 /** The two beds of the irrigation example share a pump, so one run must not stop the other's water. */
 import { expect, test } from "vitest";
 import { createSimulation, type Relay } from "../../host/exports/testing.ts";
-import { seedOr } from "../support/tier.ts";
+import { byTier, seedOr } from "../support/tier.ts";
 
 const GARDEN = "docs/examples/irrigation";
 
 test("a run that a late clock has delayed does not stop the pump under the next bed", async () => {
   await using simulation = createSimulation({ seed: seedOr(1), at: "2026-07-01T04:45+02:00" });
-  const site = await simulation.addSite(`${GARDEN}/tardigrade.yaml`, { nodes: 3 });
+  const site = await simulation.addSite(`${GARDEN}/tardigrade.yaml`, {
+    nodes: byTier({ short: 1, hunt: 3 }),
+  });
   const changes: string[] = [];
   for (const id of ["soil-1", "soil-2"])
     await site.addBoard(id, `${GARDEN}/soil/app.ts`, { hasBattery: true, analog: () => 0.25 });

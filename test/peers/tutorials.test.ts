@@ -32,12 +32,9 @@ const GUIDES = ["third-party-devices.md#Connect an Arduino with Firmata", "plugi
   name,
   files: [join(ROOT, "docs/guides", name)],
 }));
-/** The other tutorials start dozens of processes, and some wait for a minute. So `--all` has only those with a cable or a replay. */
+/** Each tutorial starts dozens of processes, or compiles several times. So `--all` has one, and a release has all. */
 const tutorials = byTier({
-  short: [
-    ...OTHERS.filter(({ name }) => ["pico-sensor.md", "esp32-c3.md", "replay-a-crash.md"].includes(name)),
-    ...GUIDES,
-  ],
+  short: [...OTHERS.filter(({ name }) => name === "pico-sensor.md"), ...GUIDES],
   hunt: [FIRST_PAGES, ...drawVariants([...OTHERS, ...GUIDES])],
 });
 

@@ -81,58 +81,64 @@ test.each([
   );
 });
 
-test.each([
-  ["the embedded broker", false],
+const BROKERS: [name: string, isExternal: boolean][] = [
   ["mosquitto", true],
-])("the old cache after a crash starts no pump and ends no alarm, on %s", LIMIT, async (_, isExternal) => {
-  const broker = isExternal
-    ? await startMosquitto({ settings: { max_inflight_messages: undefined } })
-    : undefined;
-  onTestFinished(() => broker?.close());
-  const mqttPort = broker?.port ?? (await freePort());
-  const [pump, floor] = ["zigbee2mqtt-pump", "zigbee2mqtt-floor"];
-  const { ask, sees, start } = await prepareGateway({
-    mqtt: isExternal ? { mode: "external", url: `mqtt://127.0.0.1:${mqttPort}` } : { port: mqttPort },
-    interlocks: [{ name: "flood", device: pump, state: "state", while: `device("${floor}").water_leak` }],
-  });
-  const zigbee = new RealZigbee({ folder: newFolder(), mqttPort });
-  const { bridge } = zigbee;
-  onTestFinished(() => bridge.stop());
-  const countLeaks = async (): Promise<number> => {
-    const { alerts } = (await ask("alerts")) as { alerts: AlertView[] };
-    return alerts.filter((one) => one.code === "WATER_LEAK" && (one.endedMs ?? one.clearedMs) === undefined)
-      .length;
-  };
-  const storeBattery = async (percent: number): Promise<void> => {
-    zigbee.reportBattery(percent);
-    await sees(`devices/${floor}`, {
-      metrics: expect.arrayContaining([expect.objectContaining({ value: percent })]),
+  ["the embedded broker", false],
+];
+
+test.each(IS_HUNT ? BROKERS : BROKERS.slice(0, 1))(
+  "the old cache after a crash starts no pump and ends no alarm, on %s",
+  LIMIT,
+  async (_, isExternal) => {
+    const broker = isExternal
+      ? await startMosquitto({ settings: { max_inflight_messages: undefined } })
+      : undefined;
+    onTestFinished(() => broker?.close());
+    const mqttPort = broker?.port ?? (await freePort());
+    const [pump, floor] = ["zigbee2mqtt-pump", "zigbee2mqtt-floor"];
+    const { ask, sees, start } = await prepareGateway({
+      mqtt: isExternal ? { mode: "external", url: `mqtt://127.0.0.1:${mqttPort}` } : { port: mqttPort },
+      interlocks: [{ name: "flood", device: pump, state: "state", while: `device("${floor}").water_leak` }],
     });
-  };
-  await start();
-  await bridge.start();
-  zigbee.switch(false);
-  zigbee.sense(false);
-  await sees(`devices/${pump}`, { state: "online" });
-  await storeBattery(80);
-  await ask(`devices/${pump}/shadow`, { desired: { state: true } }, "PATCH");
-  await expect.poll(() => zigbee.isOn, WAIT).toBe(true);
-  bridge.saveCache([{ state: "ON" }, { water_leak: false, battery: 80 }]);
-  zigbee.sense(true);
-  await expect.poll(async () => [zigbee.isOn, await countLeaks()], WAIT).toEqual([false, 1]);
+    const zigbee = new RealZigbee({ folder: newFolder(), mqttPort });
+    const { bridge } = zigbee;
+    onTestFinished(() => bridge.stop());
+    const countLeaks = async (): Promise<number> => {
+      const { alerts } = (await ask("alerts")) as { alerts: AlertView[] };
+      return alerts.filter((one) => one.code === "WATER_LEAK" && (one.endedMs ?? one.clearedMs) === undefined)
+        .length;
+    };
+    const storeBattery = async (percent: number): Promise<void> => {
+      zigbee.reportBattery(percent);
+      await sees(`devices/${floor}`, {
+        metrics: expect.arrayContaining([expect.objectContaining({ value: percent })]),
+      });
+    };
+    await start();
+    await bridge.start();
+    zigbee.switch(false);
+    zigbee.sense(false);
+    await sees(`devices/${pump}`, { state: "online" });
+    await storeBattery(80);
+    await ask(`devices/${pump}/shadow`, { desired: { state: true } }, "PATCH");
+    await expect.poll(() => zigbee.isOn, WAIT).toBe(true);
+    bridge.saveCache([{ state: "ON" }, { water_leak: false, battery: 80 }]);
+    zigbee.sense(true);
+    await expect.poll(async () => [zigbee.isOn, await countLeaks()], WAIT).toEqual([false, 1]);
 
-  zigbee.commanded.length = 0;
-  await bridge.stop("SIGKILL");
-  await bridge.start();
-  // These come from the radio, but the bridge adds its old "dry" to each.
-  for (const percent of [79, 78]) await storeBattery(percent);
-  expect([zigbee.commanded.includes(true), await countLeaks()]).toEqual([false, 1]);
+    zigbee.commanded.length = 0;
+    await bridge.stop("SIGKILL");
+    await bridge.start();
+    // These come from the radio, but the bridge adds its old "dry" to each.
+    for (const percent of [79, 78]) await storeBattery(percent);
+    expect([zigbee.commanded.includes(true), await countLeaks()]).toEqual([false, 1]);
 
-  zigbee.sense(true);
-  await storeBattery(77);
-  zigbee.sense(false);
-  await expect.poll(() => zigbee.isOn, WAIT).toBe(true);
-});
+    zigbee.sense(true);
+    await storeBattery(77);
+    zigbee.sense(false);
+    await expect.poll(() => zigbee.isOn, WAIT).toBe(true);
+  },
+);
 
 const DEVICES = [
   { name: "lamp", type: "Router", modelId: "01MINIZB", manufName: "SONOFF", clusters: [0, 6] },

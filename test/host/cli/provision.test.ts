@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 // @needs gcc socat
 /** `tardi provision` at modelled ESP32s, a modelled Pico W and an emulated Pico, with real gateways. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -41,6 +42,7 @@ import {
   SOCKET,
 } from "../../support/boards/radio-bench.ts";
 import { dialogue, outputOf, scratchFolder, tardi } from "../../support/command-line.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 const scratch = scratchFolder();
@@ -476,13 +478,18 @@ test("a blank Pico becomes an enrolled device at the gateway's cable", async () 
   ]);
 }, 600_000);
 
-test("an ESP32 is set up at a port that cannot send a break", async () => {
-  const site = await openSite("acm");
-  const [board] = boardsOf(1) as [RadioBoard];
-  const { path, runNode } = await plugIntoAcm(board.rom, board);
-  const record = join(site.folder, "provisioned.csv");
-  const unit = { id: "lift-01", revision: "a", board: "esp32-c3", port: path };
-  const options = JSON.stringify({ ...site.wifi, ...unit, tls: true, config: site.config, record });
-  const ran = await runNode(["test/support/boards/provision-once.ts", RELEASE, options, NETWORK.password]);
-  expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("is online with") });
-}, 120_000);
+// peers/cdc-acm.test.ts flashes and starts an ESP32 at such a port in the short run.
+test.runIf(IS_HUNT)(
+  "an ESP32 is set up at a port that cannot send a break",
+  async () => {
+    const site = await openSite("acm");
+    const [board] = boardsOf(1) as [RadioBoard];
+    const { path, runNode } = await plugIntoAcm(board.rom, board);
+    const record = join(site.folder, "provisioned.csv");
+    const unit = { id: "lift-01", revision: "a", board: "esp32-c3", port: path };
+    const options = JSON.stringify({ ...site.wifi, ...unit, tls: true, config: site.config, record });
+    const ran = await runNode(["test/support/boards/provision-once.ts", RELEASE, options, NETWORK.password]);
+    expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("is online with") });
+  },
+  120_000,
+);

@@ -106,35 +106,40 @@ describe("tardi start", () => {
     expect(said()).toMatch(/readings produced/);
   });
 
-  test("the drill cuts the duty board and crashes an app, and its closing lines explain both", {
-    timeout: timeoutFor(1, 180_000),
-  }, async () => {
-    const report = join(folder, "drill.json");
-    const data = join(folder, "drill");
-    const { group, closed, said } = await watched([
-      "--kill-gateway",
-      "8",
-      "--data",
-      data,
-      "--report",
-      report,
-    ]);
-    await expect.poll(said, { timeout: 100_000 }).toMatch(/pump on duty pumps-0\d, pumps-0\d has no power/);
-    process.kill(group, "SIGINT");
-    expect((await closed)[0], said()).toBe(0);
-    expect(said()).toMatch(
-      /cut the power of pumps-0\d.* pumps-0\d started the standby pump [1-9]\.\d s later/,
-    );
-    const { crash, commands } = JSON.parse(readFileSync(report, "utf8"));
-    const failed = Object.values<number>(commands.failed).reduce((sum, count) => sum + count, 0);
-    expect(commands.acked + failed).toBe(commands.sent);
-    const story = /stage is 0.*app\.ts:7: Cannot read properties of undefined.*The replay is exact/s;
-    expect(said()).toMatch(story);
-    // The printed command still works when the demo and its gateway have ended.
-    const [, command = ""] = /To replay it yourself: tardi (.*)/.exec(said()) ?? [];
-    expect(command).toContain(crash.recording);
-    await dialogue().prints(command, story);
-  });
+  // It compiles two more apps, and replays one.
+  test.runIf(IS_HUNT)(
+    "the drill cuts the duty board and crashes an app, and its closing lines explain both",
+    {
+      timeout: timeoutFor(1, 180_000),
+    },
+    async () => {
+      const report = join(folder, "drill.json");
+      const data = join(folder, "drill");
+      const { group, closed, said } = await watched([
+        "--kill-gateway",
+        "8",
+        "--data",
+        data,
+        "--report",
+        report,
+      ]);
+      await expect.poll(said, { timeout: 100_000 }).toMatch(/pump on duty pumps-0\d, pumps-0\d has no power/);
+      process.kill(group, "SIGINT");
+      expect((await closed)[0], said()).toBe(0);
+      expect(said()).toMatch(
+        /cut the power of pumps-0\d.* pumps-0\d started the standby pump [1-9]\.\d s later/,
+      );
+      const { crash, commands } = JSON.parse(readFileSync(report, "utf8"));
+      const failed = Object.values<number>(commands.failed).reduce((sum, count) => sum + count, 0);
+      expect(commands.acked + failed).toBe(commands.sent);
+      const story = /stage is 0.*app\.ts:7: Cannot read properties of undefined.*The replay is exact/s;
+      expect(said()).toMatch(story);
+      // The printed command still works when the demo and its gateway have ended.
+      const [, command = ""] = /To replay it yourself: tardi (.*)/.exec(said()) ?? [];
+      expect(command).toContain(crash.recording);
+      await dialogue().prints(command, story);
+    },
+  );
 
   test("the dashboard answers while the firmware is compiled, and a cached app needs no such page", async () => {
     const cwd = folderWith({

@@ -76,7 +76,7 @@ function watchAbsences({ simulation, site, board }: Story): { long: number } {
   return absences;
 }
 
-test.each(ORDERS.filter((_, at) => IS_HUNT || at % 29 === 0))(
+test.each(ORDERS.filter((_, at) => IS_HUNT || at % 58 === 0))(
   "nothing is lost or doubled, and no alert is false: %s, %s, %s",
   { timeout: 300_000 },
   async (...order) => {

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { seedsByTier } from "../../support/tier.ts";
 import { type CrashPlan, liveHistory } from "./crash-history.ts";
 
-const HISTORIES = seedsByTier({ short: 300, hunt: 15_000 });
+const HISTORIES = seedsByTier({ short: 150, hunt: 15_000 });
 const EXHAUSTIVE_HISTORIES = seedsByTier({ short: 1, hunt: 15 });
 
 async function live(seed: number, plan: CrashPlan = {}): Promise<{ readonly operations: number }> {

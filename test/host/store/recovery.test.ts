@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { openSegmentLog } from "../../../host/store/segment-log.ts";
-import { seedOr } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 import { bytesOf, contents, FIRST, type World, world } from "./log-world.ts";
 
 describe("starting", () => {
@@ -154,6 +154,8 @@ describe("starting", () => {
 });
 
 describe("a byte flipped", () => {
+  /** The short run leaves offsets out. A prime still hits each field of a batch in some batch. */
+  const SPACING = byTier({ short: 5, hunt: 1 });
   const isBatchStart = (offset: number) => (offset - 32) % 56 === 0;
 
   const copyOf = (disk: World["disk"]) => ({
@@ -185,7 +187,7 @@ describe("a byte flipped", () => {
     let flips = 0;
     for (const name of segments) {
       const end = name === last ? proven : 1024;
-      for (let offset = 0; offset < end; offset += name === last ? 1 : 3) {
+      for (let offset = 0; offset < end; offset += (name === last ? 1 : 3) * SPACING) {
         disk.corrupt(`log/${name}`, offset, 1 << (offset % 8));
         const failure = await open({ segmentBytes: 1024 }).then(
           () => undefined,
@@ -202,7 +204,7 @@ describe("a byte flipped", () => {
         flips += 1;
       }
     }
-    expect(flips).toBeGreaterThan(900);
+    expect(flips * SPACING).toBeGreaterThan(900);
     await open({ segmentBytes: 1024 });
   });
 
@@ -219,7 +221,7 @@ describe("a byte flipped", () => {
     for (const name of names) {
       const base = Number(name.slice(0, 16));
       const end = name === last ? proven : 1024;
-      for (let offset = 0; offset < end; offset += name === last ? 1 : 3) {
+      for (let offset = 0; offset < end; offset += (name === last ? 1 : 3) * SPACING) {
         const options = copyOf(disk);
         options.disk.corrupt(`log/${name}`, offset, 1 << (offset % 8));
         const log = await openSegmentLog(options);
@@ -240,7 +242,7 @@ describe("a byte flipped", () => {
         flips += 1;
       }
     }
-    expect(flips).toBeGreaterThan(900);
+    expect(flips * SPACING).toBeGreaterThan(900);
     await open({ segmentBytes: 1024 });
   });
 

@@ -210,7 +210,7 @@ async function runSeeds(
 
 describe("gateways that share devices", () => {
   test("with all faults, deaths and pauses, never two at a device", async () => {
-    const { share, changes, refused } = await runSeeds(seedsByTier({ short: [3, 4, 5, 6], hunt: 50 }), "all");
+    const { share, changes, refused } = await runSeeds(seedsByTier({ short: [3, 4], hunt: 50 }), "all");
     // Devices are served part of the time, change hands, and old hands are refused now and then.
     expect(share).toBeGreaterThan(0.1);
     expect(changes).toBeGreaterThan(1);

@@ -1,5 +1,5 @@
 // @module-tag slow
-/** A few faults of `tardi start --drill`. The hunt draws others, and ../../cli/drill.test.ts injects all. */
+/** One fault of `tardi start --drill`. The hunt draws others, and ../../cli/drill.test.ts injects all. */
 import { expect, test } from "vitest";
 import { World } from "../../../../host/simulation/tools/site/world.ts";
 import { Drill } from "../../../../host/simulation/workloads/drill/drill.ts";
@@ -10,8 +10,8 @@ test(`each fault raises its one alert, and none comes without a fault, seed ${se
   await using world = new World({ seed: seedOr(1), heartbeats: "sparse" });
   const drill = new Drill(world);
   await drill.site.open();
-  expect(await drill.rest(byTier({ short: 10, hunt: 40 }) * 60_000)).toEqual([]);
+  expect(await drill.rest(byTier({ short: 3, hunt: 40 }) * 60_000)).toEqual([]);
   const explained = { cause: expect.any(String), advice: expect.any(String), sinceMs: expect.any(Number) };
-  for (const fault of drawVariants(FAULTS, byTier({ short: 2, hunt: 3 })))
+  for (const fault of drawVariants(FAULTS, byTier({ short: 1, hunt: 3 })))
     expect(await drill.inject(fault), fault.name).toMatchObject({ problems: [], alert: explained });
 });

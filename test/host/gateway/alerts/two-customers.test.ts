@@ -149,10 +149,10 @@ const ORDERS = ordersOf(CUSTOMERS.flatMap(({ name }) => STEPS.map((step) => `${n
     CUSTOMERS.every(({ name }) => order.find((event) => event.startsWith(name)) === `${name} breaks`),
 );
 
-// After the short pause, an alert is still being grouped. After the long one, it has been sent. The short run takes every third
+// After the short pause, an alert is still being grouped. After the long one, it has been sent. The short run takes every ninth
 // order, with the two pauses in turn.
 const pausesOf = (at: number): number[] =>
-  [6000, 45_000].filter((_, which) => IS_HUNT || at % 6 === 3 * which);
+  [6000, 45_000].filter((_, which) => IS_HUNT || at % 18 === 9 * which);
 
 test.each(ORDERS.flatMap((order, at) => pausesOf(at).map((pauseMs) => [order.join(", "), pauseMs] as const)))(
   "each customer is told, and of nobody else, when %s, %i ms apart",
@@ -178,7 +178,7 @@ test.each(ORDERS.flatMap((order, at) => pausesOf(at).map((pauseMs) => [order.joi
   },
 );
 
-test.each(seedsByTier({ short: 2, hunt: 80 }))(
+test.each(seedsByTier({ short: 1, hunt: 80 }))(
   "each customer is told, and of nobody else, seed %i",
   async (seed) => {
     const site = await openSite();

@@ -225,7 +225,7 @@ function checkExport(story: Story): void {
   }
 }
 
-test.each(seedsByTier({ short: [1, 102, 159], hunt: 60 }))(
+test.each(seedsByTier({ short: [102, 159], hunt: 60 }))(
   "reports, exports and charts equal a plain sum over the sent readings, with seed %i",
   async (seed) => {
     const story = await play(seed);

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** Users test an update in TypeScript, in a scenario and in a simulated site. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,6 +12,7 @@ import {
   type Relay,
 } from "../../../../../host/exports/testing.ts";
 import { dialogue, scratchFolder, tardi } from "../../../../support/command-line.ts";
+import { byTier } from "../../../../support/tier.ts";
 import { BROKEN_APP } from "../../../../support/updates/releases.ts";
 
 type Parts = { pump: Relay };
@@ -83,7 +85,7 @@ test("an update that a saved value does not fit names that value, and the old ap
   expect(gateway.device()).toMatchObject({ version: "1.0.300", reported: { start: 250 } });
 });
 
-test.each(["virtual", "pico"] as const)(
+test.each(byTier<("virtual" | "pico")[]>({ short: ["virtual"], hunt: ["virtual", "pico"] }))(
   "a %s board with a release of 0.5.0 rolls back from an app that traps, and the error has the line",
   async (kind) => {
     const file = join(folder, "logger.wasm");
