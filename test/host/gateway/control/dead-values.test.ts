@@ -1,44 +1,7 @@
 /** With default settings, no load runs on a value whose device is gone, which is impossible, or which has expired. */
 import { expect, test } from "vitest";
-import type { Overrides } from "../../../../host/config/overrides.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
-
-const ROOM = 'device("tasmota-room")';
-const LOAD = { name: "load", device: "tasmota-load", state: "power" };
-const COLD = { ...LOAD, while: `${ROOM}.ds18b20_temperature < 19` };
-
-/** It shows that it lives when it is asked, but does not repeat its values. */
-function addRoom(site: AutomatedSite, options: object = {}) {
-  const sensor = site.addMqttDevice("tasmota-room", {
-    subscribe: "cmnd/room/STATE",
-    onMessage: () => void sensor.publish("tele/room/STATE", { UptimeSec: 9000 }),
-    ...options,
-  });
-  return sensor;
-}
-
-/** The sensor reports each minute, and has a last will. */
-async function rig(settings: Overrides, nodes = 1) {
-  const site = new AutomatedSite(settings, nodes);
-  const load = site.addTasmotaPlug("load", { startsOn: "interlocks" in settings });
-  const availability = { topic: "tele/room/LWT", online: "Online", offline: "Offline" };
-  const sensor = addRoom(site, { availability });
-  const values = { celsius: 18, isQuiet: false, hasProbe: true };
-  const report = () =>
-    values.isQuiet ||
-    sensor.publish("tele/room/SENSOR", {
-      ...(values.hasProbe && { DS18B20: { Id: "00000000000A", Temperature: values.celsius } }),
-      ENERGY: { Power: 3000 },
-      Switch1: "OFF",
-      TempUnit: "C",
-    });
-  site.world.every(60_000, report);
-  await site.open();
-  report();
-  await site.pass(600);
-  const cut = (seconds: number) => site.inject("power cut", { at: sensor, for: seconds * 1000 });
-  return { site, load, values, cut };
-}
+import { addRoom, COLD, LOAD, ROOM, rig } from "./room-rig.ts";
 
 const COMPUTED = {
   computed: [{ name: "air", formula: `${ROOM}.ds18b20_temperature + 0.5` }],
@@ -82,13 +45,6 @@ test.each([READERS[0], READERS[2]])(
   },
 );
 
-test("a node that does not hear the sensor stops its load too", async () => {
-  const { site, load, cut } = await rig({ outputs: [COLD] }, 3);
-  cut(600);
-  await site.pass(240);
-  expect(load.isOn).toBe(false);
-});
-
 test("a short reconnection switches nothing", async () => {
   const { site, load, cut } = await rig({ outputs: [COLD] });
   let wasOff = false;
@@ -126,22 +82,6 @@ test("an impossible reading does not end an alert", async () => {
       .map((one) => one.split(" ")[0])
       .sort(),
   ).toEqual(["READING_IMPOSSIBLE", "THRESHOLD"]);
-});
-
-test("an integral leaves out the time in which its device was gone, also through a crash", async () => {
-  const formula = `${ROOM}.power`;
-  const { site, cut } = await rig({
-    computed: [{ name: "used", formula, integrateOver: "hours", unit: "W.h" }],
-  });
-  const used = () => site.gateway.device("computed")?.metrics.find(({ name }) => name === "used")?.value ?? 0;
-  const before = used();
-  cut(3000);
-  await site.pass(1500);
-  site.cutPower(10);
-  await site.pass(2100);
-  // The ten minutes after its return make 500 Wh. Each end of the absence is known to about a minute.
-  expect(used() - before).toBeGreaterThan(400);
-  expect(used() - before).toBeLessThan(650);
 });
 
 async function discovered(platform: string, config: object, condition: string) {

@@ -13,6 +13,7 @@ import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../../host/store/state-store.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 import { seedOr } from "../../../support/tier.ts";
+import { fleet } from "./checkpoint-fleet.ts";
 
 const EVERYTHING = { from: "a", to: "z" };
 
@@ -36,13 +37,6 @@ function recorded(store: StateStore, copies: StateStore[]): StateStore {
       copies.push(copy);
     },
   };
-}
-
-async function fleet(world: GatewayWorld, count: number) {
-  const devices = await Promise.all(Array.from({ length: count }, (_, at) => world.device(`d${at}`)));
-  for (const device of devices) device.connect();
-  await world.clock.advance(500);
-  return devices;
 }
 
 test("a start from any state that a crash can leave has each reading once", async () => {
@@ -69,20 +63,6 @@ test("a start from any state that a crash can leave has each reading once", asyn
     );
     expect(stored).toEqual([values, values, values]);
   }
-});
-
-test("a wave of hellos causes one checkpoint, when it is over", async () => {
-  const world = new GatewayWorld();
-  const gateway = await world.open();
-  const saved = () => new SavedRows().load(world.state).size;
-  const [device] = await fleet(world, 1100);
-  await world.clock.advance(10_000);
-  expect([gateway.devices().length, saved()]).toEqual([1100, 0]);
-  await world.clock.advance(25_000);
-  device?.telemetry([1]);
-  await world.clock.advance(2000);
-  expect(saved()).toBe(1100);
-  await world.settle(gateway.close());
 });
 
 test("a smaller fleet has a shorter replay, and yet saves no more rows in a day than a large one", () => {

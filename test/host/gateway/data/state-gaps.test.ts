@@ -1,3 +1,4 @@
+// @module-tag release
 /** A state is unknown while its device is silent, in its timeline and its export, and a report has the same gap. */
 import { expect, test } from "vitest";
 import { ABSENCE_SERIES, absencePoints } from "../../../../host/gateway/data/state/absence-history.ts";
@@ -14,9 +15,10 @@ import type { DeviceReadings } from "../../../../host/store/history/recent.ts";
 import { MINUTE_MS, seriesOfState } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
+import { byTier } from "../../../support/tier.ts";
+import { ALL, timelineSince } from "./state-timeline.ts";
 
 const EXTERNAL = { "mqtt.mode": "external", "mqtt.url": "mqtt://broker:1883" };
-const ALL = { fromMs: 0, toMs: Number.MAX_SAFE_INTEGER, limit: 1000 };
 
 /** The board sends a reading every five seconds, and its lamp is on. */
 async function withLamp() {
@@ -65,36 +67,31 @@ test("a third-party device's state is unknown after its last will", async () => 
   expect(changes.map(({ value }) => value === null)).toEqual([false, true, false]);
 });
 
-/** Returns the changes after the first, with their times in steps of five minutes. */
-function timelineSince(site: AutomatedSite, sinceMs: number, device: string, state: string): string[] {
-  return site.gateway
-    .stateHistory({ ...ALL, device, state })
-    .changes.slice(1)
-    .map(({ timeMs, value }) => `${Math.round((timeMs - sinceMs) / (5 * MINUTE_MS)) * 5}=${value ?? "?"}`);
-}
-
-test.each([1, 3])("states are unknown while none of %i nodes runs, but not to the rules", async (nodes) => {
-  const outputs = [
-    { name: "lamp", device: "tasmota-lamp", state: "power", while: 'device("zigbee2mqtt-door").contact' },
-  ];
-  const site = new AutomatedSite({ outputs }, nodes);
-  const lamp = site.addTasmotaPlug("lamp", { startsOn: true });
-  const door = site.addMqttDevice("zigbee2mqtt-door");
-  const report = () => door.publish("zigbee2mqtt/door", { contact: true, battery: 90 });
-  await site.open();
-  report();
-  await site.pass(360);
-  const offMs = site.world.clock.wallMs();
-  for (const node of site.nodes) site.cutPower(1200, node);
-  await site.pass(1500);
-  expect(timelineSince(site, offMs, "tasmota-lamp", "power").slice(-2)).toEqual(["0=?", "20=true"]);
-  // A sensor that sleeps may have sent a change in vain.
-  expect(timelineSince(site, offMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?"]);
-  expect(lamp.isOn).toBe(true);
-  report();
-  await site.pass(30);
-  expect(timelineSince(site, offMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?", "25=true"]);
-});
+test.each(byTier({ short: [1], hunt: [1, 3] }))(
+  "states are unknown while none of %i nodes runs, but not to the rules",
+  async (nodes) => {
+    const outputs = [
+      { name: "lamp", device: "tasmota-lamp", state: "power", while: 'device("zigbee2mqtt-door").contact' },
+    ];
+    const site = new AutomatedSite({ outputs }, nodes);
+    const lamp = site.addTasmotaPlug("lamp", { startsOn: true });
+    const door = site.addMqttDevice("zigbee2mqtt-door");
+    const report = () => door.publish("zigbee2mqtt/door", { contact: true, battery: 90 });
+    await site.open();
+    report();
+    await site.pass(360);
+    const offMs = site.world.clock.wallMs();
+    for (const node of site.nodes) site.cutPower(1200, node);
+    await site.pass(1500);
+    expect(timelineSince(site, offMs, "tasmota-lamp", "power").slice(-2)).toEqual(["0=?", "20=true"]);
+    // A sensor that sleeps may have sent a change in vain.
+    expect(timelineSince(site, offMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?"]);
+    expect(lamp.isOn).toBe(true);
+    report();
+    await site.pass(30);
+    expect(timelineSince(site, offMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?", "25=true"]);
+  },
+);
 
 test("a short stop of the gateway leaves a gap, which lasts until the plug reports its state", async () => {
   const site = new AutomatedSite({});
@@ -114,52 +111,6 @@ test("a short stop of the gateway leaves a gap, which lasts until the plug repor
     { timeMs: expect.toSatisfy((ms) => ms >= offMs && ms <= offMs + MINUTE_MS), value: null },
     { timeMs: expect.closeTo(offMs + 400_000, -3), value: false },
   ]);
-});
-
-test("a restart takes no state from the time in which the gateway has run", async () => {
-  const site = new AutomatedSite({});
-  const door = site.addMqttDevice("zigbee2mqtt-door");
-  await site.open();
-  door.publish("zigbee2mqtt/door", { contact: true });
-  await site.pass(110);
-  const query = { ...ALL, device: "zigbee2mqtt-door", state: "contact", toMs: site.world.clock.wallMs() };
-  const before = site.gateway.stateHistory(query).changes;
-  site.cutPower(3600);
-  await site.pass(3700);
-  expect(before).toHaveLength(1);
-  expect(site.gateway.stateHistory(query).changes).toEqual(before);
-  expect(site.gateway.stateHistory({ ...query, ...ALL }).changes.at(-1)?.value).toBeNull();
-});
-
-test("states are unknown between a backup and its restore, and not for the quiet time before it", async () => {
-  const site = new AutomatedSite({});
-  const door = site.addMqttDevice("zigbee2mqtt-door");
-  await site.open();
-  door.publish("zigbee2mqtt/door", { contact: true });
-  await site.pass(600);
-  const { node, world } = site;
-  const backup = await site.settle(node.backUp());
-  const savedMs = world.clock.wallMs();
-  await site.pass(1200);
-  const release = node.down.begin();
-  node.kill({ hasPower: false });
-  await node.restore(backup);
-  release();
-  await site.pass(120);
-  door.publish("zigbee2mqtt/door", { contact: true });
-  await site.pass(30);
-  expect(timelineSince(site, savedMs, "zigbee2mqtt-door", "contact")).toEqual(["0=?", "20=true"]);
-});
-
-test("a node that restarts alone leaves no gap", async () => {
-  const site = new AutomatedSite({}, 3);
-  site.addTasmotaPlug("lamp", { startsOn: true });
-  await site.open();
-  await site.pass(120);
-  site.cutPower(600, site.ownerOf("tasmota-lamp"));
-  await site.pass(700);
-  const { changes } = site.gateway.stateHistory({ ...ALL, device: "tasmota-lamp", state: "power" });
-  expect(changes.map(({ value }) => value)).toEqual([true]);
 });
 
 test.each(["out of service", "behind a broker that is down"])("a device %s has a gap", async (cause) => {

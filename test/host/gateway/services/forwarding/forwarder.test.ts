@@ -2,70 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { histogram, histogramFromBytes } from "../../../../../host/exports/stats.ts";
-import type { GatewayOptions } from "../../../../../host/gateway/assembly/options.ts";
-import { ASIDE_MAX } from "../../../../../host/gateway/services/forwarding/forwarder.ts";
-import { NOTICE_MS } from "../../../../../host/gateway/services/forwarding/forwarder-alerts.ts";
-import type { ExactlyOnceLink, Instead, PacketRefusal, PacketStore } from "../../../../../host/io/seams.ts";
 import { encodeMessage } from "../../../../../protocols/message.ts";
-import { GatewayWorld } from "../../../../support/gateway/gateway-world.ts";
-
-/** The other broker takes what is written; flows are completed when the test says so. */
-class FakeLink implements ExactlyOnceLink {
-  readonly #store: PacketStore;
-  #listener: (up: boolean) => void = () => {};
-  #nextId = 1;
-  readonly sent: { topic: string; body: Record<string, unknown>; offset: number; id: number }[] = [];
-  automatic = true;
-
-  constructor(store: PacketStore) {
-    this.#store = store;
-  }
-  publish(topic: string, payload: Uint8Array, offset: number): void {
-    const id = this.#nextId;
-    this.#nextId += 1;
-    this.#store.put({ state: "publish", messageId: id, topic, payload }, offset, (error) => {
-      if (error !== undefined) return;
-      this.sent.push({ topic, body: JSON.parse(new TextDecoder().decode(payload)), offset, id });
-      if (this.automatic) this.complete(id);
-    });
-  }
-  complete(id: number): void {
-    this.#store.put({ state: "pubrel", messageId: id, topic: "", payload: new Uint8Array(0) }, -1, () =>
-      this.#store.remove(id),
-    );
-  }
-  refuse(id: number, refusal: PacketRefusal): Instead {
-    return this.#store.refuse(id, refusal);
-  }
-  setUp(up: boolean): void {
-    this.#listener(up);
-  }
-  onState(listener: (up: boolean) => void): () => void {
-    this.#listener = listener;
-    return () => {};
-  }
-  async close(): Promise<void> {}
-}
-
-async function started(inFlightMax = 64, topicPrefix = "", options: Partial<GatewayOptions> = {}) {
-  const world = new GatewayWorld();
-  const links: FakeLink[] = [];
-  const forwarder = {
-    target: "mqtt://elsewhere",
-    topicPrefix,
-    inFlightMax,
-    link: (store: PacketStore) => {
-      const link = new FakeLink(store);
-      links.push(link);
-      return link;
-    },
-  };
-  await world.open({ forwarder, ...options });
-  const device = await world.device("pot");
-  device.connect();
-  await world.clock.advance(20);
-  return { world, device, links, forwarder, link: () => links.at(-1) as FakeLink };
-}
+import { started } from "./fake-link.ts";
 
 describe("forwarder", () => {
   test("every kind of stored message goes out once, in order", async () => {
@@ -163,36 +101,6 @@ describe("forwarder", () => {
     expect(link().refuse(telemetry?.id ?? 0, { why: "packet too large", size: tiny })).toBe("aside");
   });
 
-  test("what is refused is set aside, told, and makes room; if all is refused, all waits", async () => {
-    const { world, device, link } = await started(4);
-    link().automatic = false;
-    link().setUp(true);
-    const refuseAll = async (): Promise<Instead[]> => {
-      const before = link().sent.length;
-      device.event("opened", "y".repeat(40));
-      await world.clock.advance(50);
-      return link()
-        .sent.slice(before)
-        .map(({ id }) => link().refuse(id, { why: "not authorized" }));
-    };
-    expect(await refuseAll()).toEqual(["aside"]);
-    expect(world.gateway.alerts()).toMatchObject([
-      {
-        code: "FORWARD_BLOCKED",
-        message: expect.stringMatching(/tardi\/lab\/pot\/telemetry: not authorized/),
-      },
-    ]);
-    let last: Instead[] = [];
-    for (let at = 0; at < ASIDE_MAX.count && last[0] !== "wait"; at += 1) last = await refuseAll();
-    expect(last).toEqual(["wait"]);
-    // One is taken, so the others may be given up for newer ones.
-    link().complete(link().sent.at(-1)?.id ?? 0);
-    await world.clock.advance(20);
-    expect(await refuseAll()).toEqual(["aside"]);
-    expect(world.meter.counts.get("tardigrade_forward_given_up_total")).toBe(1);
-    expect(world.gateway.info().forwarder?.forwarded).toBe(1);
-  });
-
   test("in flight is bounded; what waits stays in the log, and that is told", async () => {
     const { world, device, link } = await started(4);
     link().automatic = false;
@@ -234,29 +142,6 @@ describe("forwarder", () => {
     link().setUp(true);
     await world.clock.advance(100);
     expect(link().sent).toHaveLength(5);
-  });
-
-  test("one that is away for longer than the log is kept bounds the disk, misses that and says so", async () => {
-    const { world, device, link } = await started(64, "", { limits: { logBytesMax: 20_000 } });
-    for (let at = 0; at < 3000; at += 1) {
-      device.telemetry([at]);
-      if (at % 20 === 0) await world.clock.advance(20);
-    }
-    await world.clock.advance(30_000);
-    const { startOffset, syncedOffset } = world.gateway.info().log;
-    expect(syncedOffset - startOffset).toBeLessThan(160_000);
-    link().setUp(true);
-    await world.clock.advance(5000);
-    const sent = link().sent.map(({ body }) => body.seq as number);
-    expect(sent.at(-1)).toBe(3000);
-    expect(sent).toEqual(Array.from({ length: sent.length }, (_, at) => 3001 - sent.length + at));
-    expect(world.gateway.alerts().find(({ id }) => id === "forward missed")).toMatchObject({
-      message: expect.stringContaining("Raise store.retentionMb"),
-    });
-    await world.clock.advance(NOTICE_MS / 2);
-    expect(world.gateway.errorMonitor.isRaised("forward missed")).toBe(true);
-    await world.clock.advance(NOTICE_MS);
-    expect(world.gateway.errorMonitor.isRaised("forward missed")).toBe(false);
   });
 
   test("with a damaged journal it sends everything again, says so, and keeps what was there", async () => {
