@@ -25,6 +25,7 @@ import type {
 const CHANGES_MAX = 10;
 const CHANGE_BYTES_MAX = 100;
 const TOO_LARGE = "is too large to compare here; `tardi inspect OLD.wasm NEW.wasm` looks closer";
+const NOT_ANALYSED = "is not compared, because a simulation compares only the files of `tardi release`";
 
 interface OfRevision {
   readonly file: Uint8Array;
@@ -46,6 +47,12 @@ export async function changes(files: Parameters<NonNullable<ReleaseTools["change
         ]
       : []),
   ];
+}
+
+/** Works like changes(), but analyses nothing, because that can take a minute of a simulation's test. */
+export async function carriedChanges(files: Parameters<typeof changes>[0]): Promise<string[]> {
+  const builds = [files.before, files.after].flatMap((file) => readRelease(file).builds);
+  return builds.every(({ analysis }) => analysis !== undefined) ? changes(files) : [NOT_ANALYSED];
 }
 
 /** Compares the builds of one revision, or of each. An earlier release without revisions has served them all. */

@@ -66,7 +66,7 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
       read: (file) => outside(async () => (await releases()).read(file)),
       prepare: (file, board, revision, running) =>
         outside(async () => (await releases()).prepare({ file, board, revision, running })),
-      changes: (files) => outside(async () => (await releases()).changes(files)),
+      changes: (files) => outside(async () => (await releases()).carriedChanges(files)),
       inspect: (file, revision) => outside(async () => (await releases()).inspect(file, revision)),
       crashFrames: (crashes) => outside(async () => (await releases()).crashFrames(crashes)),
     }),
