@@ -1,4 +1,5 @@
 /** Small operations on bytes that run in a browser as well as in Node, which rules out Buffer. */
+/// <reference lib="esnext.typedarrays" />
 
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
