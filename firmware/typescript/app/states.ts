@@ -155,7 +155,9 @@ function declare(
   const first = retained === undefined ? initial : retained.read(initial);
   const entry = new ShadowEntry(name, first, options, isSettable);
   checkInitial(entry, initial);
-  const declared = new CheckedState(entry, first, retained);
+  const declared = new CheckedState(entry, first);
+  // A field would take room in each state of every app.
+  if (retained !== undefined) declared.onChange(() => retained.write(declared.value));
   followDesired(declared);
   return declared;
 }
@@ -168,7 +170,6 @@ class CheckedState implements State<unknown, Plain>, Follower {
   constructor(
     private readonly entry: ShadowEntry,
     public value: Plain,
-    private readonly retained: RetainedState | undefined,
   ) {}
 
   set(written: Plain): boolean {
@@ -228,7 +229,6 @@ class CheckedState implements State<unknown, Plain>, Follower {
     this.value = written;
     this.hasChanged = true;
     this.entry.report(written);
-    this.retained?.write(written);
     return true;
   }
 
