@@ -148,7 +148,7 @@ test("power adds up to energy through a power cut and a step of the clock", asyn
   await site.pass(600);
   site.cutPower(600);
   await site.pass(2950);
-  expect(newest("one", "energy")).toMatchObject({ value: expect.closeTo(100, 2), kind: "counter" });
+  expect(newest("one", "energy")).toMatchObject({ value: expect.closeTo(100, 2), kind: "total" });
   expect(values("one", "energy")).toEqual(values("one", "energy").toSorted((a, b) => a - b));
 });
 
