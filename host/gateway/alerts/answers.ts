@@ -96,7 +96,7 @@ export function answerOf(
   const hasEnded = forMs !== undefined && facts.ageOf(alert.id, notedMs) >= forMs;
   const given = facts.acknowledgements.get(keyOf(alert));
   const raised = { step: "raised", timeMs: facts.nowMs } as const;
-  const hasResumed = members.some(({ resumedMs = 0 }) => timeMs < resumedMs && resumedMs <= facts.nowMs);
+  const hasResumed = members.some(({ resumedMs = timeMs }) => timeMs < resumedMs && resumedMs <= facts.nowMs);
   if (hasEnded || hasResumed || outlastsCause || given === undefined)
     return { history: [...history, raised], isAcknowledged: false };
   if (hasGrown(alert, members, given, facts.nowMs))
