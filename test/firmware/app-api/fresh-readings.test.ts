@@ -32,7 +32,8 @@ test.for([
   ]);
   meter.hertz = 5;
   await clock.advance("2s");
-  expect(await gateway.command("hertz")).toBe(5);
+  // A pulse that is shorter than the bounce time is too short at any rate.
+  expect(await gateway.command("hertz")).toBe(contact.pulseMs < 5 ? -1 : 5);
 });
 
 test("a DHT gives the present temperature, and not that of the call before", async () => {

@@ -43,6 +43,7 @@ test("a desired value that the device has is confirmed without a write", async (
   expect(tap.observations.at(-1)).toEqual({
     states: { limit: 20 },
     isWhole: false,
+    followsGap: false,
     pollNow: expect.any(Function),
   });
 });
