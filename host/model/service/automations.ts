@@ -74,6 +74,8 @@ export interface Formulas {
   readonly metric: string;
   readonly revision: number;
   readonly periods: readonly { readonly sinceMs: number; readonly entry: Computed }[];
+  /** The metric is an integral that has fallen, so its input can be negative. */
+  readonly hasFallen?: boolean;
 }
 
 export interface Step {

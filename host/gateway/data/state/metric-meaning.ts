@@ -24,9 +24,8 @@ export function meaningOf(row: Modelled, name: string, unit = row.values[name]?.
   const isComplete = declared?.kind !== undefined && declared.class !== undefined;
   const usual = isComplete ? {} : usualMeaning(name, declared?.unit ?? unit);
   // The gateway adds an integral up itself, so a fall is real, and never a reset.
-  const { entry } = row.formulas?.find(({ metric }) => metric === name)?.periods.at(-1) ?? {};
-  const isIntegral = entry?.integrateOver !== undefined;
-  return overridden(isIntegral ? { ...usual, kind: "total" } : usual, declared ?? {});
+  const hasFallen = row.formulas?.find(({ metric }) => metric === name)?.hasFallen;
+  return overridden(hasFallen ? { ...usual, kind: "total" } : usual, declared ?? {});
 }
 
 export function declaredMetricOf({ model }: Modelled, name: string): MetricModel | undefined {

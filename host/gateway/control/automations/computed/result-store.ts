@@ -41,11 +41,12 @@ export class ResultStore {
     const { clock, time, appender } = this.#host;
     const metric = this.#metric;
     const nowMs = Math.floor(clock.wallMs());
-    const { revision = 0, periods = [] } = this.#row.formulas?.find((one) => one.metric === metric) ?? {};
+    const before = this.#row.formulas?.find((one) => one.metric === metric);
+    const { revision = 0, periods = [] } = before ?? {};
     const known = begunBy(nowMs, periods);
     if (textOf(known.at(-1)?.entry) === textOf(entry)) return known;
     const all = [...known, { sinceMs: known.length === 0 ? 0 : nowMs, entry }].slice(-PAST_SETTINGS_MAX);
-    const formulas = { metric, revision: revision + 1, periods: all };
+    const formulas = { ...before, metric, revision: revision + 1, periods: all };
     if (time.isSet)
       this.offset = appender.append({ type: "edit", edit: { formulas } }, { device: this.#row.id });
     return all;
@@ -62,6 +63,7 @@ export class ResultStore {
 
   add(points: readonly Point[]): void {
     if (points.length === 0) return;
+    this.#noteFall(points);
     this.offset = this.#writer.write(this.#row.id, [{ name: this.#metric, unit: this.#unit() }], points);
     this.#pending = this.#pending.filter(({ offset }) => offset > this.#host.projection.applied);
     this.#pending.push({ offset: this.offset, points });
@@ -92,6 +94,19 @@ export class ResultStore {
         isNews,
       });
     }
+  }
+
+  /** An integral that falls is a total. As a counter, each fall would pass for a reset. */
+  #noteFall(points: readonly Point[]): void {
+    const { appender, projection } = this.#host;
+    const known = this.#row.formulas?.find(({ metric }) => metric === this.#metric);
+    if (known?.periods.at(-1)?.entry.integrateOver === undefined || known.hasFallen) return;
+    // The row must have this store's last record, which may be a correction or an edit of the settings.
+    if (this.offset > projection.applied) return;
+    const stored = this.#row.values[this.#metric];
+    if (!points.some(({ timeMs, value }) => stored && timeMs > stored.timeMs && value < stored.value)) return;
+    const formulas = { ...known, revision: known.revision + 1, hasFallen: true };
+    appender.append({ type: "edit", edit: { formulas } }, { device: this.#row.id });
   }
 
   #unappliedIn(range: Span): readonly Entry[] {

@@ -18,13 +18,6 @@ const ENERGY = {
   unit: "W.h",
 } as const;
 
-test("an integral is a total, because its power may be negative", async () => {
-  const { site } = await rig({ computed: [ENERGY] });
-  expect(site.gateway.device("one")?.metrics).toContainEqual(
-    expect.objectContaining({ name: "energy", kind: "total" }),
-  );
-});
-
 async function rig(settings: Overrides, nodes = 1) {
   const site = new AutomatedSite({}, nodes);
   const [one, two] = ["one", "two"].map((id) => site.board(id, { metrics: [{ name: "power", unit: "W" }] }));
@@ -148,8 +141,19 @@ test("power adds up to energy through a power cut and a step of the clock", asyn
   await site.pass(600);
   site.cutPower(600);
   await site.pass(2950);
-  expect(newest("one", "energy")).toMatchObject({ value: expect.closeTo(100, 2), kind: "total" });
+  expect(newest("one", "energy")).toMatchObject({ value: expect.closeTo(100, 2), kind: "counter" });
   expect(values("one", "energy")).toEqual(values("one", "energy").toSorted((a, b) => a - b));
+});
+
+test("an integral becomes a total when its power is negative, and stays one", async () => {
+  const { site, power, newest } = await rig({ computed: [ENERGY] });
+  const kinds = [newest("one", "energy")?.kind];
+  for (const watts of [-300, 500]) {
+    power.one = watts;
+    await site.pass(60);
+    kinds.push(newest("one", "energy")?.kind);
+  }
+  expect(kinds).toEqual(["counter", "total", "total"]);
 });
 
 test("moving windows agree with a direct calculation, also after a restart", async () => {
