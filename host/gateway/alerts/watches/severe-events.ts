@@ -11,6 +11,8 @@ import type { Watch, WatchParts } from "./watch.ts";
 const GROUP = "app event ";
 /** An app that invents names must not fill the site's records. */
 const NAMES_MAX = 8;
+/** The watch of the groups reports these in better words. */
+const OF_GROUPS = ["group-no-majority", "group-number-twice"];
 
 export function severeEventsWatch({ host, findings, settings }: WatchParts): Watch {
   /** When each standing event last arrived, by the monotonic clock. After a restart, its time begins again. */
@@ -44,8 +46,7 @@ export function severeEventsWatch({ host, findings, settings }: WatchParts): Wat
     applied: (applied) => {
       for (const one of applied) {
         if (one.type !== "event" || (one.severity !== "error" && one.severity !== "critical")) continue;
-        // The watch of the groups words these better.
-        if (one.name.startsWith("group-") || hasRule(one.row, one.name)) continue;
+        if (OF_GROUPS.includes(one.name) || hasRule(one.row, one.name)) continue;
         raise(one.row, one.name, one.severity, Math.min(one.timeMs, host.clock.wallMs()));
       }
     },

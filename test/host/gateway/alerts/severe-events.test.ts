@@ -20,12 +20,13 @@ test("an app's critical event needs no rule, and a rule that names it decides", 
     rules: [{ name: "often", event: "jam", count: 3, withinSeconds: 60 }],
   });
   send("door", WARNING);
+  send("group-no-majority", CRITICAL);
   send("jam", CRITICAL);
-  send("overflow", CRITICAL);
+  send("group-alarm", CRITICAL);
   await pass(6 * MINUTE);
   expect(phone.lines()).toEqual([
-    "firing bed sent the event overflow",
-    "resolved bed sent the event overflow",
+    "firing bed sent the event group-alarm",
+    "resolved bed sent the event group-alarm",
   ]);
 });
 
