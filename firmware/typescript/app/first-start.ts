@@ -10,8 +10,8 @@
  * A NEW board may have no gateway, so it waits only for PATIENCE_MS after each start. A REPLACING board waits until it is
  * told to start. The gateway restarts the app before that, so nothing that the app has derived from its defaults remains.
  *
- * A duty cycle puts off its first work after a start until the wait is over, or for two minutes. At its later wake-ups the radio
- * is off, so a NEW board does not wait then. A REPLACING board goes on sleeping with safe loads, and asks when it connects.
+ * A duty cycle puts off its first work until the wait is over, or for two minutes. At later wake-ups the radio is off,
+ * so a NEW board does not wait then. A REPLACING board goes on sleeping with safe loads, and asks when it connects.
  *
  * The loads also wait while an app that was flashed by cable cannot use a saved value, because it has no trial to fail. That
  * wait is not saved, since each start finds the value again.

@@ -37,7 +37,7 @@ export class NodeRules {
     };
   }
 
-  /** Returns whether the author of a decision, such as "interlock leak", may be an entry that this node has never had. */
+  /** Returns whether an author, such as "interlock leak", may be an entry that this node has never had. */
   isOfOtherNode(by: string): boolean {
     const { host, alerting } = this.#parts;
     if (!host.ownership.isShared) return false;
