@@ -9,7 +9,7 @@ import { eventHoldSecondsOf } from "../rules/checks.ts";
 import type { Watch, WatchParts } from "./watch.ts";
 
 const GROUP = "app event ";
-/** An app that invents names must not fill the site's records. */
+/** An app that invents names must not fill the site's records, so its further events share one alert per severity. */
 const NAMES_MAX = 8;
 /** The watch of the groups reports these in better words. */
 const OF_GROUPS = ["group-no-majority", "group-number-twice"];
@@ -24,20 +24,29 @@ export function severeEventsWatch({ host, findings, settings }: WatchParts): Wat
     );
 
   const raise = (row: DeviceRow, name: string, severity: "error" | "critical", sinceMs: number): void => {
-    const key = `${GROUP}${name} ${row.id}`;
-    const known = findings.conditions.get(key);
     const isOwn = (other: string): boolean => other.endsWith(` ${row.id}`);
-    if (known === undefined && arrivedMs.keys().filter(isOwn).toArray().length >= NAMES_MAX) return;
+    const isFurther =
+      !findings.has(`${GROUP}${name} ${row.id}`) &&
+      arrivedMs.keys().filter(isOwn).toArray().length >= NAMES_MAX;
+    const group = GROUP + (isFurther ? `* ${severity}` : name);
+    const key = `${group} ${row.id}`;
+    const known = findings.conditions.get(key);
     const nowMs = host.clock.monotonicMs();
     const hasPaused = nowMs - (arrivedMs.get(key) ?? nowMs) >= EVENT_HOLD_SECONDS * 1000;
-    const resumedMs = hasPaused ? host.clock.wallMs() : known?.resumedMs;
+    // Whoever has acknowledged one of the further events has not heard of another.
+    const isOther = isFurther && known !== undefined && known.version !== name;
+    const resumedMs = hasPaused || isOther ? host.clock.wallMs() : known?.resumedMs;
     const occurrences = (known?.occurrences ?? 0) + 1;
+    const sent = isFurther
+      ? `sent many different events, most recently ${name}`
+      : `sent the event ${name}${occurrences > 1 ? ` ${occurrences} times` : ""}`;
     arrivedMs.set(key, nowMs);
     findings.ofDevice(key, row, {
-      ...{ code: "EVENT", severity, group: GROUP + name, sinceMs, occurrences, isUrgent: true },
+      ...{ code: "EVENT", severity, group, sinceMs, occurrences, isUrgent: true },
       ...(resumedMs !== undefined && { resumedMs }),
-      summary: `${nameOf(row)} sent the event ${name}${occurrences > 1 ? ` ${occurrences} times` : ""}`,
-      ofMany: `sent the event ${name}`,
+      ...(isFurther && { version: name }),
+      summary: `${nameOf(row)} ${sent}`,
+      ofMany: isFurther ? "sent many different events" : `sent the event ${name}`,
       cause: `Its app has given that event the severity ${severity}.`,
     });
   };

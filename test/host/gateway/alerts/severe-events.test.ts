@@ -52,3 +52,20 @@ test.each([
     ]);
   },
 );
+
+test("a critical event tells somebody, however many other events its device has sent", async () => {
+  const { world, send, pass, phone, open } = await bedroom({});
+  for (let count = 0; count < 12; count += 1) {
+    send(`jam-${count}`, SEVERITIES.indexOf("error"));
+    await pass(1000);
+  }
+  await pass(MINUTE);
+  for (const name of ["fire", "flood"]) {
+    phone.got.length = 0;
+    send(name, CRITICAL);
+    await pass(MINUTE);
+    expect(phone.lines()).toEqual([expect.stringMatching(new RegExp(`^firing bed sent .*${name}`))]);
+    for (const { id } of open()) await world.settle(world.gateway.acknowledge(id, { by: "ana" }));
+  }
+  expect(open()).toHaveLength(10);
+});
