@@ -31,11 +31,15 @@ export class CommandKeys {
   readonly #held = new Map<string, Held>();
   #nextNumber = 0;
 
-  /** `append` writes a record to the log and returns its offset, or throws QUEUE_FULL. */
+  /** `kept` has the oldest first. `append` writes a record to the log and returns its offset, or throws QUEUE_FULL. */
   constructor(clock: Clock, kept: readonly KeptCommand[], append: (command: KeptCommand) => number) {
     this.#clock = clock;
     this.#append = append;
-    for (const command of kept.toSorted((a, b) => a.number - b.number)) this.#hold(command);
+    for (const command of kept) {
+      // The copy of a key's earlier use may have arrived after its later one.
+      const held = this.#held.get(nameOf(command.device, command.key));
+      if (command.askedMs >= (held?.command.askedMs ?? 0)) this.#hold(command);
+    }
   }
 
   /** Throws REQUEST_INVALID for a malformed key, and IDEMPOTENCY_KEY_REUSED if it stands for another request. */

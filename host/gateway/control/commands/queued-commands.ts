@@ -12,9 +12,7 @@ export function resumeQueued(host: GatewayHost, commands: Commands): void {
   if ((host.serviceOf("outputs") as Reconciler | undefined)?.wasRestored) return;
   const nowMs = host.clock.wallMs();
   const unsent = keptCommands(host.state).filter(({ sent, answer }) => (sent ?? answer) === undefined);
-  for (const { device, key, name, args, askedMs, expiresMs = 0 } of unsent.sort(
-    (a, b) => a.number - b.number,
-  )) {
+  for (const { device, key, name, args, askedMs, expiresMs = 0 } of unsent) {
     // A clock that is behind cannot tell whether the command has expired.
     if (nowMs >= expiresMs || nowMs < askedMs) continue;
     const given = Object.fromEntries(JSON.parse(args) as [string, Value][]);

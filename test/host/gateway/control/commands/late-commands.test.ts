@@ -5,9 +5,15 @@
 import { expect, test } from "vitest";
 import { CommandKeys, KEY_AGE_MS } from "../../../../../host/gateway/control/commands/command-keys.ts";
 import { DeviceUptime } from "../../../../../host/gateway/data/ingest/device-uptime.ts";
-import { KEYS_MAX, type KeptCommand } from "../../../../../host/gateway/data/state/kept-commands.ts";
+import {
+  applyCommandKey,
+  KEYS_MAX,
+  type KeptCommand,
+  keptCommands,
+} from "../../../../../host/gateway/data/state/kept-commands.ts";
 import type { CommandRequest, CommandView } from "../../../../../host/model/service/commands.ts";
 import { SimulatedClock } from "../../../../../host/simulation/machine/clock.ts";
+import { memoryState } from "../../../../../host/store/memory-state.ts";
 import type { DeviceModel, DeviceModelOptions } from "../../../../support/gateway/device-model.ts";
 import { GatewayWorld, SITE } from "../../../../support/gateway/gateway-world.ts";
 
@@ -231,24 +237,44 @@ test("the uptime that is known of a device is never above the true one", () => {
   expect(uptime.atLeastUs(3000)).toBe(1_000_000);
 });
 
-test("keys are forgotten after a day, and beyond their number the oldest first", async () => {
-  const clock = new SimulatedClock();
-  const kept = new Map<number, KeptCommand>();
-  const open = () =>
-    new CommandKeys(
-      clock,
-      [...kept.values()],
-      (command) => kept.set(command.number % KEYS_MAX, command).size,
-    );
+function keysOnDisk() {
+  const [clock, state] = [new SimulatedClock(), memoryState()];
+  const log: KeptCommand[] = [];
+  const restart = async (): Promise<CommandKeys> => {
+    await state.transaction((transaction) => {
+      for (const command of log.splice(0)) applyCommandKey(transaction, JSON.stringify(command));
+    });
+    return new CommandKeys(clock, keptCommands(state), (command) => log.push(command));
+  };
   const of = (id: number) => ({ device: "pump", key: `${id}`, name: "water", args: "[]", id });
   const known = (keys: CommandKeys, ids: readonly number[]) => ids.filter((id) => keys.find(of(id)));
-  let keys = open();
+  return { clock, state, restart, of, known };
+}
+
+test("keys are forgotten after a day, and beyond their number the oldest first", async () => {
+  const { clock, state, restart, of, known } = keysOnDisk();
+  let keys = await restart();
   for (let id = 1; id <= KEYS_MAX + 2; id += 1) keys.keep(of(id));
-  for (const each of [keys, open()]) expect(known(each, [1, 2, 3, KEYS_MAX + 2])).toEqual([3, KEYS_MAX + 2]);
+  for (const each of [keys, await restart()])
+    expect(known(each, [1, 2, 3, KEYS_MAX + 2])).toEqual([3, KEYS_MAX + 2]);
   await clock.advance(KEY_AGE_MS / 2);
-  keys = open();
+  keys = await restart();
   keys.keep(of(1));
+  for (const each of [keys, await restart()]) expect(known(each, [1, 3, 4])).toEqual([1, 4]);
   await clock.advance(KEY_AGE_MS / 2);
-  for (const each of [keys, open()]) expect(known(each, [1, 4, KEYS_MAX + 2])).toEqual([1]);
-  expect(kept.size).toBe(KEYS_MAX);
+  for (const each of [keys, await restart()]) expect(known(each, [1, 4, KEYS_MAX + 2])).toEqual([1]);
+  expect(keptCommands(state)).toHaveLength(KEYS_MAX);
+  expect([...state.range({ from: "gateway/", to: "gateway0" })].length).toBeLessThan(2 * KEYS_MAX + 2);
+});
+
+test("keys that two nodes have numbered alike outlast a restart, beside one that 0.7.0 has stored", async () => {
+  const { clock, state, restart, of, known } = keysOnDisk();
+  const stored = JSON.stringify({ ...of(1), number: 0, askedMs: clock.wallMs() });
+  await state.transaction((one) => one.put("gateway/command-key/0", new TextEncoder().encode(stored)));
+  const [attic, barn] = [await restart(), await restart()];
+  attic.keep(of(2));
+  barn.keep(of(3));
+  for (const id of [1, 3]) barn.keep({ ...of(id), sent: { boot: 7, sinceUs: 0 } });
+  expect(known(await restart(), [1, 2, 3])).toEqual([1, 2, 3]);
+  expect(keptCommands(state).map(({ sent }) => sent?.boot)).toEqual([7, undefined, 7]);
 });
