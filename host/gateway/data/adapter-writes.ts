@@ -16,7 +16,7 @@ export interface Observation {
   readonly isWhole?: boolean;
   /** How long ago the device started, if the message says so. */
   readonly uptimeMs?: number | undefined;
-  /** The device has missed a poll just before, so it may have restarted. */
+  /** The device has missed a poll or closed its connection just before, so it may have restarted. */
   readonly followsGap?: boolean;
   /** Asks a polled device again. A change at such a device may be as old as the answer before. */
   readonly pollNow?: () => void;

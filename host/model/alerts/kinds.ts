@@ -222,7 +222,7 @@ export const KINDS = {
   },
   OUTPUT_UNCERTAIN: {
     severity: "warning",
-    when: "an output has changed unseen, a request was given up, a timed decision was cut short, or a backup was restored",
+    when: "an output has changed unseen, a Modbus device has left a decided value, a request was given up, a timed decision was cut short, or a backup was restored",
     cause: "The gateway does not know all that was decided.",
     advice:
       "Set the output to the value that it should have, which ends this alert. If it follows a condition, the alert ends at its next switch, or after a day.",

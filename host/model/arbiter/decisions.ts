@@ -67,6 +67,7 @@ export interface Doubt extends Revised {
   readonly reason?:
     | "unwatched"
     | "sent-again"
+    | "replaced"
     | "cut-short"
     | "shortened"
     | "not-restored"

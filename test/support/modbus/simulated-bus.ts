@@ -31,6 +31,8 @@ export class SimulatedBus {
   keepsWrites = true;
   echoes = false;
   refusesConnections = false;
+  /** Closes the newest connection from the server's side. */
+  hangUp: () => void = () => {};
   readonly #clock: Clock;
   readonly #busyUntilMs = new Map<number, number>();
   readonly #driver = modbusSerial();
@@ -86,7 +88,10 @@ export class SimulatedBus {
         return () => {};
       },
       onDrain: () => () => {},
-      onClose: () => () => {},
+      onClose: (listener) => {
+        this.hangUp = listener;
+        return () => {};
+      },
       close: () => this.connected.delete(node),
     };
   }

@@ -106,7 +106,10 @@ function wasHeld(
   );
 }
 
-/** The pin has changed unseen or by a power cut, a timed decision has met a fault, or the site has lost data. */
+/**
+ * The pin has changed unseen, by a power cut or at a polled device, a timed decision has met a fault, or the site has
+ * lost data.
+ */
 function wasUncertain({ site, fromMs, toMs }: Case, { output, verdict }: Judged): boolean {
   const { device, pin, pollMs } = output;
   const outages = device.unreachable.all.filter(
@@ -115,6 +118,10 @@ function wasUncertain({ site, fromMs, toMs }: Case, { output, verdict }: Judged)
   const isTimed = ({ timerMs, rank }: Claim): boolean => timerMs !== undefined || rank === RANK.override;
   return (
     site.losses.some((loss) => loss.toMs <= toMs) ||
+    (pollMs > 0 &&
+      output.entries.some(
+        ({ kind, atMs }) => kind === "press" && atMs > fromMs - EVENT_MS && atMs <= toMs,
+      )) ||
     outages.some(
       (span) =>
         pin.some(({ atMs }) => atMs >= span.fromMs - pollMs - 1000 && atMs <= span.toMs + LOOK_MS) ||

@@ -427,7 +427,11 @@ export class Delivery {
     );
     // An "on" that somebody has pressed may have been lost in a power cut too.
     const wasMeant = winner?.source !== "device" || (winner.atMs > 0 && winner.value === true);
-    return isUncertain && wasMeant ? withDoubt(answered, "unwatched", wallMs) : answered;
+    if (isUncertain && wasMeant) return withDoubt(answered, "unwatched", wallMs);
+    if (!isPolled) return answered;
+    // A polled device can restart between two polls, and may pass through other values on the way to its default.
+    if (winner?.source !== "device") return withDoubt(answered, "replaced", wallMs);
+    return output.doubt?.reason === "replaced" ? { ...answered, doubt: output.doubt } : answered;
   }
 
   /** Returns the values that this node or another may have sent since the last report that counted. */

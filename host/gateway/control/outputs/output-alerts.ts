@@ -201,12 +201,13 @@ function* problemsOf(
     return void device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
   const summaries: Partial<Record<typeof reason, string>> = {
     unwatched: `${subject} has changed unseen, and stays ${word}`,
+    replaced: `${subject} has changed to ${word} at the device, against the last decision`,
     "sent-again": `${subject} had changed unseen, and was set to ${word} again`,
     shortened: `${subject} had a timed decision, which now ends by the new time`,
   };
   const summary = summaries[reason] ?? uncertain.summary;
   const isDue = !delivery.mayUndo(now) && (toldBy.length === causes.length || ageMs >= CAUSE_MS);
-  // A freezer that stays off must not wait for further alerts to be sent with.
-  const isUrgent = reason === "unwatched" && isOff(value);
+  // A freezer that stays off, or a heater that has come on, must not wait for further alerts to be sent with.
+  const isUrgent = reason === "replaced" || (reason === "unwatched" && isOff(value));
   yield { ...uncertain, summary, cause: DOUBTS[reason], toldBy, isDue, ...(isUrgent && { isUrgent }) };
 }

@@ -21,6 +21,8 @@ export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
     "It changed while the gateway could not see the device. Nothing shows a power cut, so a person may have done that, and the new value stands.",
   "sent-again":
     "It changed while the gateway could not see the device, perhaps in a power cut. The gateway has sent the last decision again.",
+  replaced:
+    "A person may have changed it there. The device may also have restarted with its default, which its polls do not show.",
   "cut-short":
     "A timed decision was ended early, because the gateway has restarted and cannot tell for how long it was off.",
   shortened:

@@ -61,6 +61,8 @@ export class ModbusLine {
   readonly settings: LineSettings;
   /** The devices that do not answer. They share a small part of the line's time. */
   readonly silent = new Set<string>();
+  /** How often the line has been opened. */
+  openings = 0;
   readonly #driver: ModbusDriver;
   readonly #clock: Clock;
   readonly #meter: Meter;
@@ -199,6 +201,7 @@ export class ModbusLine {
       openedMs: this.#clock.monotonicMs(),
     };
     this.#connection = connection;
+    this.openings += 1;
     this.#timeouts = 0;
     // Some devices need the pause after connecting, too.
     this.#heardMs = this.#clock.monotonicMs();

@@ -53,6 +53,8 @@ export class ModbusDevice {
   /** Present between two polls. */
   #cancelPoll: Dispose | undefined;
   #failures = 0;
+  /** The line's count of openings at the last poll, and whether the poll before had the same connection. */
+  #connection = { openings: 0, hasLasted: false };
   #hasWarnedOfPace = false;
   /** The registers with `expect` that have not shown their value. */
   readonly #unverified: Set<Register>;
@@ -158,7 +160,10 @@ export class ModbusDevice {
     const mismatch = this.#verify(values);
     if (this.#unverified.size === 0) for (const value of values) this.#store(value, timeMs);
     if (!isComplete) return;
-    const followsGap = this.#failures > 0;
+    // A restart ends the connection. That means nothing at a device that closes each idle one.
+    const isSameConnection = line.openings === this.#connection.openings;
+    const followsGap = this.#failures > 0 || (this.#connection.hasLasted && !isSameConnection);
+    this.#connection = { openings: line.openings, hasLasted: isSameConnection };
     this.#failures = 0;
     line.silent.delete(binding.device);
     this.#port.heard();

@@ -28,6 +28,30 @@ test("a default that follows a missed poll does not replace an off", async () =>
   expect([coil, site.gateway.device("drive")?.state]).toEqual([0, "online"]);
 });
 
+test("a default that follows no missed poll raises an alert, until somebody decides again", async () => {
+  const site = await new AutomatedSite(DEVICE_SETTINGS).open();
+  let coil = 0;
+  site.addModbusDevice("drive", {
+    read: () => [coil],
+    write: ({ values }) => {
+      coil = values[0] ?? 0;
+    },
+  });
+  const decide = () => site.settle(site.request("shadow/set", { device: "drive", desired: { run: true } }));
+  const alertsAfter = async (value: number): Promise<readonly string[]> => {
+    coil = value;
+    await site.pass(50);
+    return site.openAlerts().filter((line) => line.startsWith("OUTPUT_"));
+  };
+  await site.pass(60);
+  await decide();
+  expect(await alertsAfter(0)).toEqual([
+    expect.stringMatching(/^OUTPUT_UNCERTAIN .* against the last decision/),
+  ]);
+  await decide();
+  expect([coil, await alertsAfter(1)]).toEqual([1, []]);
+});
+
 test("a number that means no value stops the load at once", async () => {
   const air = { name: "air", address: 0, type: "int16", unit: "Cel", noValue: [999] };
   const site = new AutomatedSite({

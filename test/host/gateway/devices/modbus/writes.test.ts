@@ -47,3 +47,14 @@ test("a desired value that the device has is confirmed without a write", async (
     pollNow: expect.any(Function),
   });
 });
+
+test("a closed connection is a gap, unless the device closes it after each poll", async () => {
+  const { world, bus, tap } = await polling();
+  await world.clock.advance(1000);
+  for (const isClosed of [true, true, true, false, false, true]) {
+    if (isClosed) bus.hangUp();
+    await world.clock.advance(5000);
+  }
+  const gaps = tap.observations.slice(2).map(({ followsGap }) => followsGap);
+  expect(gaps).toEqual([true, false, false, false, false, true]);
+});
