@@ -32,6 +32,7 @@ const UNSHOWN_TABLES: ReadonlySet<Table> = new Set([
   "reported",
   "rules",
   "rulebooks",
+  "lent",
 ]);
 const LEADER_MS = 3_000;
 const SAME_TIME_MS = 1000;

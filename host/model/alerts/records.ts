@@ -11,6 +11,7 @@ import type {
   Silence,
   Undelivered,
 } from "../service/alerts.ts";
+import type { Follower, Interlock } from "../service/automations.ts";
 import type { Change } from "../service/insight.ts";
 import type { Breach } from "./breach.ts";
 import type { KINDS } from "./kinds.ts";
@@ -198,6 +199,16 @@ export interface Tables {
   readonly clocks: number;
   /** Each node writes its own, and the leader removes that of a node that has left the site. */
   readonly rulebooks: NodeRulebook;
+  /** By the node and the entry's name. Each node writes its own. */
+  readonly lent: LentRule;
+}
+
+/** An interlock or an output rule that one node has, and that another lacks. */
+export interface LentRule {
+  readonly node: string;
+  /** Its name in a rulebook. */
+  readonly holder: number;
+  readonly entry: (Interlock & { readonly rank: "interlock" }) | (Follower & { readonly rank: "condition" });
 }
 
 /** The rules that a node follows, as checksums (control/automations/node-rules.ts). */

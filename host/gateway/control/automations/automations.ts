@@ -125,7 +125,7 @@ export function openAutomations({
         followSettings();
         nodeRules.tick();
         coordinator.tick();
-        if (generation !== parts.sources.generation) plan();
+        if (generation !== parts.sources.generation || conditions.needsPlan) plan();
         computed.tick();
         declarations.tick();
         conditions.tick();

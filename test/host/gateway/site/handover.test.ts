@@ -1,7 +1,7 @@
 /** What a device's new owner must know, although only the former owner was told. */
 import { expect, test } from "vitest";
 import type { SimulatedNode } from "../../../../host/simulation/tools/site/node.ts";
-import { AutomatedSite } from "../../../support/automations/site.ts";
+import { AutomatedSite, report } from "../../../support/automations/site.ts";
 
 test("a command that is repeated with its key runs once, although its device has another owner", async () => {
   const site = new AutomatedSite({}, 3);
@@ -42,4 +42,26 @@ test("a node whose file lacks an interlock leaves it engaged, and the difference
   await site.pass(30);
   await restart([]);
   expect(pump.isOn).toBe(true);
+});
+
+test("a node whose file lacks an interlock engages and ends it, although the node that has it is down", async () => {
+  const site = new AutomatedSite({}, 3);
+  const [pump, floor] = [site.addTasmotaPlug("pump"), site.board("floor")];
+  await site.open();
+  await site.settle(site.request("shadow/set", { device: "tasmota-pump", desired: { power: true } }));
+  report(floor, { wet: false });
+  const first = site.ownerOf("tasmota-pump") as SimulatedNode;
+  site.file.interlocks = [
+    { name: "leak", device: "tasmota-pump", state: "power", while: 'device("floor").wet' },
+  ];
+  site.cutPower(1, first);
+  await site.pass(60);
+  site.cutPower(600, first);
+  await site.pass(60);
+  const runsIf = async (wet: boolean): Promise<boolean> => {
+    report(floor, { wet });
+    await site.pass(2);
+    return pump.isOn;
+  };
+  expect([await runsIf(false), await runsIf(true), await runsIf(false)]).toEqual([true, false, true]);
 });

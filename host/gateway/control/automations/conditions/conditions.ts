@@ -3,6 +3,8 @@
  * so they need neither the coordinator nor its store.
  */
 
+import { isSame } from "../../../../core/three-way.ts";
+import type { LentRule } from "../../../../model/alerts/records.ts";
 import { decide, withdraw } from "../../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../../model/arbiter/decisions.ts";
 import {
@@ -23,7 +25,7 @@ import { BlindSpots, missingValueOf, type Watched } from "../blind-spots.ts";
 import type { NodeRules } from "../node-rules.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import { CutOff, mayCutOff } from "./cut-off.ts";
-import { type ConditionParts, type Held, Holder, idOf, stateOf } from "./holder.ts";
+import { type ConditionParts, type Held, Holder, heldIn, idOf, stateOf } from "./holder.ts";
 
 const RANKS = ["interlock", "condition"] as const;
 
@@ -34,6 +36,7 @@ export class Conditions implements ConditionParts {
   readonly #blindSpots = new Map<Held["rank"], BlindSpots>();
   readonly #nodeRules: NodeRules;
   #entries: readonly Held[] = [];
+  #borrowed: readonly LentRule[] = [];
   /** By the device and the settings, so that an edit of one entry leaves the others alone. */
   #watchers = new Map<string, Watcher>();
   readonly #holdersByDevice = new Map<string, Holder[]>();
@@ -56,7 +59,7 @@ export class Conditions implements ConditionParts {
       this.#holdersByDevice.get(device)?.some((one) => one.state === state && one.holdsStartBack) ?? false;
   }
 
-  plan({ interlocks = [], outputs = [] }: AutomationSettings, automations: readonly Automation[]): void {
+  plan(settings: AutomationSettings, automations: readonly Automation[]): void {
     const { sources } = this;
     const before = this.#watchers;
     const add = <One extends Watcher>(key: string, open: () => One): One => {
@@ -64,10 +67,8 @@ export class Conditions implements ConditionParts {
       this.#watchers.set(key, watcher);
       return watcher;
     };
-    this.#entries = [
-      ...interlocks.map((entry): Held => ({ ...entry, rank: "interlock" })),
-      ...outputs.map((entry): Held => ({ ...entry, rank: "condition" })),
-    ];
+    this.#borrowed = this.#nodeRules.borrowed();
+    this.#entries = [...heldIn(settings), ...this.#borrowed.map(({ entry }) => entry)];
     this.#watchers = new Map();
     this.#holdersByDevice.clear();
     this.#unplanned.clear();
@@ -114,6 +115,11 @@ export class Conditions implements ConditionParts {
         yield { by, source, isGuarding, isBlocking };
       }
     }
+  }
+
+  /** The other nodes lend other entries than at the last plan. */
+  get needsPlan(): boolean {
+    return !isSame(this.#borrowed, this.#nodeRules.borrowed());
   }
 
   get hasEntries(): boolean {

@@ -12,7 +12,7 @@ import { wordOfValue } from "../../../../model/value-words.ts";
 import { reportedIn } from "../../outputs/device-terms.ts";
 import { checkFollowers, checkInterlocks } from "../config-checks.ts";
 import { released } from "./conditions.ts";
-import { type ConditionParts, type Held, Holder } from "./holder.ts";
+import { type ConditionParts, Holder, heldIn } from "./holder.ts";
 
 /** Returns a sentence for each engaged interlock that would end, and for each output that would switch. */
 export function switchingOf(change: RuleChange, parts: ConditionParts): readonly string[] {
@@ -44,10 +44,9 @@ function holdersOf({ interlocks, outputs }: RuleChange, parts: ConditionParts): 
   };
   checkInterlocks(interlocks, refuse);
   checkFollowers(outputs, refuse);
-  return [
-    ...interlocks.map((entry): Held => ({ ...entry, rank: "interlock" })),
-    ...outputs.map((entry): Held => ({ ...entry, rank: "condition" })),
-  ].flatMap((held) => parts.sources.rowsOf(held).map(({ id }) => new Holder(held, id, parts)));
+  return heldIn({ interlocks, outputs }).flatMap((held) =>
+    parts.sources.rowsOf(held).map(({ id }) => new Holder(held, id, parts)),
+  );
 }
 
 function sentencesOf(
