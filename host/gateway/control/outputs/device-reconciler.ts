@@ -67,6 +67,8 @@ export class DeviceReconciler {
   readonly offsWithoutRun = new Map<string, OffWithoutRun>();
   /** The outputs that are not switched on, because they wait for an input. */
   readonly withheld = new Set<string>();
+  /** The outputs whose winner is not sent, because this node may lack a later decision. */
+  readonly outdated = new Set<string>();
   readonly units = new BoardUnits(() => this.row);
   readonly relays: Relays;
   readonly holds: SwitchHolds;
@@ -353,11 +355,12 @@ export class DeviceReconciler {
     }
     const isFinal = this.adoptDesired();
     if (!host.copies?.isCatchingUp) for (const [state, report] of this.#postponed) this.#take(state, report);
+    this.outdated.clear();
     const all = Object.keys(this.outputs).flatMap((state) => this.#unsentOf(state, role, now));
     // Changes that are being stored together go out together, with one version.
     const unsent = this.unstored.size > 0 && !all.some(({ value }) => isOff(value)) ? [] : all;
     if (isFinal) this.#removeReplaced(now);
-    const isComplete = isFinal && this.unstored.size === 0;
+    const isComplete = isFinal && this.unstored.size + this.outdated.size === 0;
     const sends = unsent.map(({ delivery }) => delivery.sends);
     const sendMs =
       now.boot === undefined
@@ -366,27 +369,18 @@ export class DeviceReconciler {
     for (const [at, { state, value, delivery }] of unsent.entries())
       if (delivery.sends > (sends[at] as number)) this.relays.mayHave(state, value);
     const mayRelease = role === "owner" && !host.copies?.isCatchingUp;
-    this.#arm(this.holds.send(this.#trustedOutputs(), all, mayRelease, now));
+    // A node that is catching up passes through interlocks that have ended long ago.
+    const trusted = host.copies?.isCatchingUp ? this.#witnessed.among(this.outputs) : this.outputs;
+    this.#arm(this.holds.send(trusted, all, mayRelease, now));
     const outputs = Object.values(this.outputs);
     const deadlineMs = Math.min(...outputs.flatMap(({ decisions }) => decisions.map(deadlineOf)));
-    const isCalm = [...this.#deliveries.values()].every(
-      (one) => one.differsSinceMs === undefined && !one.mayUndo(now),
-    );
+    const isCalm =
+      this.outdated.size === 0 &&
+      [...this.#deliveries.values()].every((one) => one.differsSinceMs === undefined && !one.mayUndo(now));
     const isAhead = row.reported.version > row.desired.version && host.copies?.hearsAll === false;
     this.isIdle =
       isFinal && isCalm && !isAhead && deadlineMs === NEVER && !outputs.some(({ doubt }) => doubt?.reason);
     return Math.min(sendMs, deadlineMs > now.wallMs ? now.monotonicMs + deadlineMs - now.wallMs : NEVER);
-  }
-
-  /** A node that is catching up passes through interlocks that have ended long ago. */
-  #trustedOutputs(): Outputs {
-    if (!this.#parts.host.copies?.isCatchingUp) return this.outputs;
-    return Object.fromEntries(
-      Object.entries(this.outputs).filter(([state, output]) => {
-        const winner = winnerOf(output);
-        return winner !== undefined && this.#witnessed.of(state)(winner);
-      }),
-    );
   }
 
   #unsentOf(state: string, role: Role, now: Moment): readonly Unsent[] {
@@ -415,12 +409,14 @@ export class DeviceReconciler {
     const isHold = this.holds.levelFor(state, output) !== undefined;
     const restMs = this.relays.restMs(state, winner?.rank, presentValue(winner));
     const wanted = presentValue(winner);
-    const mustWait =
+    const isRisky =
       wanted !== undefined &&
       winner?.rank !== "interlock" &&
       !delivery.isSafe(wanted) &&
-      !(delivery.isWatched && isEqualAnswer(wanted, delivery.reported)) &&
-      this.#parts.isWaitingForInput(this.id, state);
+      !(delivery.isWatched && isEqualAnswer(wanted, delivery.reported));
+    const mustWait = isRisky && this.#parts.isWaitingForInput(this.id, state);
+    if (isRisky && winner && this.#witnessed.mayBeOutdated(state, winner, host.copies?.incompleteBeforeMs))
+      this.outdated.add(state);
     this.withheld[mustWait ? "add" : "delete"](state);
     const isRight =
       restMs > 0 ||
@@ -440,7 +436,10 @@ export class DeviceReconciler {
       return [];
     }
     const actions = output.decisions.filter((one) => one.delivery === "action" && one.outcome === undefined);
-    return [winner ?? [], (winner?.rank ?? "ordinary") === "ordinary" ? actions : []]
+    return [
+      (!this.outdated.has(state) && winner) || [],
+      (winner?.rank ?? "ordinary") === "ordinary" ? actions : [],
+    ]
       .flat()
       .flatMap((decision) => {
         const value = presentValue(decision);

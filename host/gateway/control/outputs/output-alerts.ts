@@ -120,7 +120,8 @@ function* problemsOf(
   const subject = `The output "${meaning.label ?? state}" of ${nameOf(row)}`;
   const word = wordOfValue(value, meaning);
   // A shadow may hold keys that are meant for other programs, and a step has its own alert.
-  const isForeign = winner.rank === "ordinary" && device.reported(state) === undefined;
+  const isForeign =
+    winner.rank === "ordinary" && device.reported(state) === undefined && !device.outdated.has(state);
   // An app may reset a plain setting by design, as it does with one that starts something.
   const isAppsOwn =
     winner.id === SLOTS.desired &&
@@ -146,12 +147,15 @@ function* problemsOf(
     const canWait = winner.source === "automation" || typeof value === "number";
     const isEffect = winner.rank === "condition" || (winner.rank === "ordinary" && canWait);
     const toldBy = isEffect ? [`silent ${row.id}`, ...(isOffline ? outages : [])] : [];
+    const summary = device.outdated.has(state)
+      ? `${subject} was not set to ${word}, because that decision may be outdated`
+      : `${subject} should be ${word}`;
     yield {
       code: "OUTPUT_DIFFERS",
-      summary: `${subject} should be ${word}`,
+      summary,
       ofMany: "have an output that is not as decided",
       cause: `${cause} It was decided by ${winner.by}.`,
-      ...withheld([winner], `${subject} should be ${word}`),
+      ...withheld([winner], summary),
       toldBy,
       // Without the version, the condition would not be written again when an interlock takes the output over.
       version: `causes ${toldBy.length}`,

@@ -37,6 +37,8 @@ const BOARD_WAITS = "The board will switch when its minimum on or off time is ov
 const GROUP_WAITS = "The board's group has not confirmed it yet.";
 const WAITS_FOR_INPUT =
   "Its interlock or condition has no value, or only one from a backup. It waits until the sensor reports, or you confirm the backup's value.";
+const OUTDATED =
+  "This node lacks records of another node, which may hold a later decision, so it does not send this one. Start that node, or set the output again.";
 const FORGETS_HOLD =
   "A restart of the board would end this hold until it connects again. Build its app again, and check that its flash takes the hold.";
 
@@ -54,7 +56,8 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
         ? "different"
         : "confirmed";
     const failure = device.units.misfitOf(state, winner) ?? device.deliveryOf(state).failure;
-    const hasFailed = status === "different" || failure !== undefined;
+    const isOutdated = status === "pending" && device.outdated.has(state);
+    const hasFailed = status === "different" || failure !== undefined || isOutdated;
     const restMs = device.relays.restMs(state, winner?.rank, value);
     const resting =
       restMs > 0
@@ -100,6 +103,7 @@ export function differenceOf(device: DeviceReconciler, state: string, output: Ou
   const reported = device.reported(state);
   const wanted = presentValue(winnerOf(output));
   const failure = device.units.misfitOf(state, winnerOf(output)) ?? delivery.failure;
+  if (device.outdated.has(state)) return OUTDATED;
   if (failure !== undefined) return failure;
   if (delivery.isWaiting && isShared(device.row, state)) return GROUP_WAITS;
   if (delivery.isContested(now)) return `${id} keeps changing ${state} by itself.`;

@@ -1,5 +1,5 @@
 /** Remembers the decisions of one device that this node has seen made or stated again, and when each was made. */
-import { deliveryName } from "../../../model/arbiter/arbiter.ts";
+import { deliveryName, winnerOf } from "../../../model/arbiter/arbiter.ts";
 import type { Decision, Output, Outputs } from "../../../model/arbiter/decisions.ts";
 import type { IsWitnessed } from "./caution.ts";
 
@@ -19,6 +19,22 @@ export class Witnessed {
 
   of(state: string): IsWitnessed {
     return (decision) => this.#madeMs.has(nameOf(state, decision));
+  }
+
+  /** Returns the outputs whose winner this node has seen made. */
+  among(outputs: Outputs): Outputs {
+    return Object.fromEntries(
+      Object.entries(outputs).filter(([state, output]) => {
+        const winner = winnerOf(output);
+        return winner !== undefined && this.of(state)(winner);
+      }),
+    );
+  }
+
+  /** Returns whether a later decision may be among the records that this node lacks from before that time. */
+  mayBeOutdated(state: string, decision: Decision, incompleteBeforeMs = 0): boolean {
+    // The value with which a device was first found has no time of its own.
+    return (decision.atMs || decision.revision) < incompleteBeforeMs && !this.of(state)(decision);
   }
 
   /** Returns the last ordinary decision or override that was surely made after a change at the board. */

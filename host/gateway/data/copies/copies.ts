@@ -129,7 +129,7 @@ export class Copies implements Cover {
     this.#run = random.u32() * 2 ** 16 + (random.u32() & 0xffff);
     this.#fanout = new Fanout(clock, this.#run, this.#peers);
     this.#pulls = new Pulls({ clock, run: this.#run, held: this.#held, heard: () => this.#heard() });
-    this.#lag = new Lag(parts.runs);
+    this.#lag = new Lag(parts.runs, parts.state);
     const peers = (): readonly CopyPeer[] => (options.peers() ?? []).map((id) => this.#peerOf(id));
     this.#backfill = new Backfill({ ...parts, peers });
     this.#comparison = new Comparison({ ...parts, peers, calmFactorMax: options.calmFactorMax });
@@ -200,6 +200,11 @@ export class Copies implements Cover {
   /** This node's state is older than another node's, by more than the usual delay of replication. */
   get isCatchingUp(): boolean {
     return this.#lag.isCatchingUp;
+  }
+
+  /** A decision from before this time may have been replaced by one that this node lacks (lag.ts). */
+  get incompleteBeforeMs(): number {
+    return this.#lag.incompleteBeforeMs;
   }
 
   /** This node reaches all others and has what they have, and another node has what it acknowledges. */
@@ -428,6 +433,7 @@ export class Copies implements Cover {
     if (isSpeaking) this.#sayAll(false);
     this.#forgetRefused();
     this.#lookAtCover();
+    this.#lag.tick(this.#parts.clock.wallMs()).catch(this.#parts.onError);
     this.#backfill.look();
     this.#comparison.tick();
     this.#compareClocks(isSpeaking);

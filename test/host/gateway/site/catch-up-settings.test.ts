@@ -175,18 +175,6 @@ test("another node that takes the board over sends the rest", async () => {
   expect(site.gateway("barn").shadow("one")).toMatchObject({ version, reportedVersion: version });
 });
 
-test("the node waits a minute for nodes that have gone, and then sends what it has", async () => {
-  await handToCellar();
-  for (const name of ["attic", "barn"]) await site.stop(name);
-  restartBoard();
-  await site.pass(10_000);
-  board.report();
-  await site.pass(40_000);
-  expect(settings).toEqual({});
-  await site.pass(20_000);
-  expect(settings).toEqual(site.gateway("cellar").shadow("one").desired);
-});
-
 test("a returning node does not switch a third-party plug back, and can switch it meanwhile", async () => {
   const [PLUG, commands] = ["tasmota-plug", [] as string[]];
   const plug = site.world.broker.connect({ clientId: PLUG });
