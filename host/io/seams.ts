@@ -426,6 +426,8 @@ export interface PacketStore {
   readonly unique: string;
   /** The receiver may hold flows of this session that the store never heard of. */
   readonly mayLackFlows?: boolean;
+  /** Some message has been made into a packet, by this process or an earlier one. */
+  readonly hasSent?: boolean;
   /** Assigns the flows to this client id. Calls `done` when that is on disk. */
   setSession(clientId: string, done: (error?: Error) => void): void;
   /** Takes the place of what has the same id. Calls `done` when it is on disk, and not before. */
@@ -480,6 +482,8 @@ export interface ExactlyOnceLink {
   reason?(): string | undefined;
   /** A connection that is lost again and again: what that means and what helps; undefined when it is over. */
   onUnsteady?(listener: (message: string | undefined) => void): Dispose;
+  /** The broker has lost what it had acknowledged. `lastMs` is the time of the last delivery, if it is known. */
+  onForgotten?(listener: (lastMs: number | undefined) => void): Dispose;
   /** What the present connection offers. It is undefined while there is none. */
   terms?(): LinkTerms | undefined;
   /** The link's LiveTraffic has a new message. */

@@ -21,6 +21,7 @@ import type {
   Logger,
   PacketStore,
 } from "../seams.ts";
+import { BrokerMemory } from "./broker-memory.ts";
 import { DOWN_BYTES_MAX } from "./connect.ts";
 import { loginProblem } from "./connect-errors.ts";
 import type { BrokerLogin } from "./login.ts";
@@ -84,10 +85,13 @@ class ForwardLink implements ExactlyOnceLink {
   readonly #live: LiveTraffic | undefined;
   readonly #line: SendLine;
   readonly #negotiation: Negotiation;
+  /** It is absent where a held message is sent again anyway. */
+  readonly #memory: BrokerMemory | undefined;
   #peer: Peer | undefined;
   #loggedQos: number | undefined;
   readonly #stateListeners = new Set<(up: boolean) => void>();
   readonly #unsteadyListeners = new Set<(message: string | undefined) => void>();
+  readonly #forgottenListeners = new Set<(lastMs: number | undefined) => void>();
   #connection: Connection | undefined;
   #again: Dispose | undefined;
   #failures = 1;
@@ -120,12 +124,22 @@ class ForwardLink implements ExactlyOnceLink {
     this.#version = new VersionChoice(options.version);
     this.#store = store;
     this.#clock = options.clock ?? systemClock();
+    const unusedTopic = `${DEFAULT_CLIENT_ID}/${store.unique}`;
+    if ((live?.hold ?? holdMs) === undefined)
+      this.#memory = new BrokerMemory({
+        clock: this.#clock,
+        unusedTopic,
+        isContinued: store.session !== undefined && store.hasSent === true,
+        onForgotten: (lastMs) => {
+          for (const listener of this.#forgottenListeners) listener(lastMs);
+        },
+      });
     this.#negotiation = new Negotiation({
       clock: this.#clock,
       qos,
       probe,
       live,
-      unusedTopic: `${DEFAULT_CLIENT_ID}/${store.unique}`,
+      unusedTopic,
       onWithoutQos2: () => this.#flows.acquit(),
     });
     const quota = countPoints && new PointQuota(countPoints, this.#clock, limits.pointsPerSecond);
@@ -154,6 +168,7 @@ class ForwardLink implements ExactlyOnceLink {
       onStuck: () => {
         if (this.#isDraining) this.#isOldOver = true;
         else this.#isClean = true;
+        this.#memory?.reset();
         this.#restart();
       },
     });
@@ -176,6 +191,11 @@ class ForwardLink implements ExactlyOnceLink {
     return () => this.#unsteadyListeners.delete(listener);
   }
 
+  onForgotten(listener: (lastMs: number | undefined) => void): Dispose {
+    this.#forgottenListeners.add(listener);
+    return () => this.#forgottenListeners.delete(listener);
+  }
+
   reason(): string | undefined {
     const unconfirmed = this.#live?.hold && "no fleet server confirms them";
     return (
@@ -196,6 +216,8 @@ class ForwardLink implements ExactlyOnceLink {
     this.#closed = true;
     this.#stateListeners.clear();
     this.#unsteadyListeners.clear();
+    this.#forgottenListeners.clear();
+    this.#memory?.disconnected();
     this.#again?.();
     this.#steady?.();
     this.#flows.close();
@@ -230,6 +252,7 @@ class ForwardLink implements ExactlyOnceLink {
       this.#open();
       return;
     }
+    this.#memory?.reset();
     // On disk first: what is sent under it must be found under it.
     this.#store.setSession(this.#wanted, (error) => {
       if (error === undefined && !this.#closed) this.#open();
@@ -254,6 +277,7 @@ class ForwardLink implements ExactlyOnceLink {
       this.#negotiation.answered(answer);
       if (this.#line.answer(answer)) return;
       this.#isUnanswered = false;
+      if (answer.cmd === "pubcomp") this.#memory?.delivered();
       this.#flows.answer(answer);
     };
     this.#connection.onMessage = (topic, payload) => this.#live?.received(topic, payload);
@@ -297,6 +321,7 @@ class ForwardLink implements ExactlyOnceLink {
     if (!peer.hasSession) logger.debug("the upstream broker had no session for this forwarder");
     this.#loggedQos = peer.qos;
     this.#peer = peer;
+    this.#memory?.connected(connection, peer);
     this.#line.up(peer, connection, this.#isDraining ? undefined : this.#live);
     this.#flows.up(peer, (bytes) => connection.write(bytes));
     this.#steady = this.#clock.alarm(STEADY_MS, () => this.#reportUnsteady(undefined), { background: true });
@@ -308,6 +333,7 @@ class ForwardLink implements ExactlyOnceLink {
     if (this.#peer !== undefined && this.#flows.size > 0) this.#negotiation.ended();
     this.#peer = undefined;
     this.#steady?.();
+    this.#memory?.disconnected();
     this.#flows.down(reason);
     const isLiveToBlame = this.#line.down(reason);
     this.#setUp(false);

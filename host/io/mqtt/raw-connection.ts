@@ -12,6 +12,8 @@ const RECEIVE_MAX = 65_535;
 /** MQTT 3.1.1 states no limit; this is below common defaults (mosquitto 20, HiveMQ 10). */
 const RECEIVE_MAX_UNTOLD = 10;
 const CONNECT_MS = 10_000;
+/** The reason code of an UNSUBACK for a filter that had no subscription (MQTT 5, section 3.11.3). */
+const NO_SUBSCRIPTION = 0x11;
 const PINGREQ = Uint8Array.of(0xc0, 0);
 
 /** A message that no consumer takes for data. */
@@ -68,6 +70,8 @@ export class Connection {
   #refused: number | undefined;
   #reason: number | undefined;
   #error: Error | undefined;
+  /** Subscriptions and probes share a packet id, so each waits for the one before. */
+  #asking: Promise<unknown> = Promise.resolve();
   /** How long a subscription or a probe waits for its answer. */
   answerMs = CONNECT_MS;
   onUp: (connection: Connection, peer: Peer | undefined) => void = () => {};
@@ -133,13 +137,25 @@ export class Connection {
     this.write(PINGREQ);
   }
 
-  /** Only one subscription or probe may be open at a time, because they share a packet id. */
   subscribe(filters: readonly string[], qos: 0 | 1): Promise<Outcome> {
     return this.#ask((settle) =>
       this.#client.subscribe([...filters], { qos }, (_error, _granted, packet) => {
         if (packet !== undefined) settle(outcomeOf(Math.max(...packet.granted.map(Number))));
       }),
     );
+  }
+
+  /** Resolves with false if the broker says that there was no such subscription, which only MQTT 5 can. */
+  async unsubscribe(filter: string): Promise<boolean> {
+    let hasExisted = true;
+    await this.#ask((settle) =>
+      this.#client.unsubscribe(filter, (_error, packet) => {
+        if (packet?.cmd !== "unsuback") return;
+        hasExisted = packet.granted?.[0] !== NO_SUBSCRIPTION;
+        settle("accepted");
+      }),
+    );
+    return hasExisted;
   }
 
   /** Publishes one message, to see what the broker does with it. */
@@ -161,10 +177,14 @@ export class Connection {
   }
 
   #ask(send: (settle: (outcome: Outcome) => void) => void): Promise<Outcome> {
-    const { promise, resolve } = Promise.withResolvers<Outcome>();
-    const timer = setTimeout(resolve, this.answerMs, "unanswered");
-    send(resolve);
-    return Promise.race([promise, this.#over.promise]).finally(() => clearTimeout(timer));
+    const asked = this.#asking.then((): Promise<Outcome> => {
+      const { promise, resolve } = Promise.withResolvers<Outcome>();
+      const timer = setTimeout(resolve, this.answerMs, "unanswered");
+      if (this.isOpen) send(resolve);
+      return Promise.race([promise, this.#over.promise]).finally(() => clearTimeout(timer));
+    });
+    this.#asking = asked;
+    return asked;
   }
 
   async end(): Promise<void> {

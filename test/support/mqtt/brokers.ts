@@ -14,6 +14,8 @@ export interface RealBroker {
 }
 
 export interface Mosquitto extends RealBroker {
+  /** It has the settings, and what the broker saves. */
+  readonly folder: string;
   /**
    * Ends the process and starts another on the same port and folder, with other settings if there are any.
    */
@@ -93,6 +95,7 @@ export async function startMosquitto(
   };
   return {
     port,
+    folder,
     restart: async (settings, whileDown) => {
       await end();
       await whileDown?.();

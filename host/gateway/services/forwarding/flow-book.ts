@@ -66,6 +66,10 @@ export abstract class FlowBook implements PacketStore {
     return this.#lastOffset;
   }
 
+  get hasSent(): boolean {
+    return this.#lastOffset >= 0;
+  }
+
   /** The number of open packets, without those that are set aside. */
   get outstandingCount(): number {
     return this.flows.size - this.#asideCount;

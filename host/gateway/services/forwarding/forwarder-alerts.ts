@@ -16,6 +16,7 @@ export const ALERT = {
   damaged: "forward damaged",
   uncopied: "forward uncopied",
   forgotten: "forward forgotten",
+  lostUpstream: "forward lost upstream",
   notResent: "forward not resent",
   unrepaired: "forward unrepaired",
   uncompared: "forward uncompared",
@@ -26,6 +27,7 @@ const NOTICES = [
   ALERT.damaged,
   ALERT.uncopied,
   ALERT.forgotten,
+  ALERT.lostUpstream,
   ALERT.notResent,
   ALERT.unrepaired,
 ] as const;
@@ -121,6 +123,18 @@ export class ForwarderAlerts {
     );
   }
 
+  /** They are not sent again, because the subscribers that did get them rely on getting each only once. */
+  lostUpstream(lastMs: number | undefined): void {
+    const until =
+      lastMs === undefined ? "before this forwarder started" : `until ${minuteText(lastMs + 60_000)} UTC`;
+    this.#notice(
+      ALERT.lostUpstream,
+      `${this.#options.target} has lost its recent state, as after a crash. Its subscribers may lack messages that ` +
+        `it acknowledged ${until}, if they had not fetched them yet. ${IN_HISTORY} Make that broker save its ` +
+        "messages more often.",
+    );
+  }
+
   notResent(): void {
     this.#notice(
       ALERT.notResent,
@@ -192,6 +206,9 @@ export class ForwarderAlerts {
 }
 
 function spanText({ fromMs, toMs }: Tally): string {
-  const [from, to] = [fromMs, toMs].map((ms) => new Date(ms).toISOString().slice(0, 16).replace("T", " "));
-  return `${from} to ${to} UTC`;
+  return `${minuteText(fromMs)} to ${minuteText(toMs)} UTC`;
+}
+
+function minuteText(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(0, 16).replace("T", " ");
 }

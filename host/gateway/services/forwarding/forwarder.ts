@@ -170,6 +170,7 @@ export class Forwarder {
         if (up) this.wake();
       }),
       this.#link.onUnsteady?.((message) => this.alerts.set(ALERT.unsteady, message)),
+      this.#link.onForgotten?.((lastMs) => this.alerts.lostUpstream(lastMs)),
     ];
     this.#stop = this.#watch();
   }
