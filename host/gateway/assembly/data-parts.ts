@@ -3,8 +3,9 @@
  * copy them, and the features hear what was applied.
  */
 import type { Clock } from "../../io/seams.ts";
-import { History } from "../../store/history/history.ts";
-import { RecentReadings } from "../../store/history/recent.ts";
+import { History, RAW_READINGS_PER_MINUTE_MAX } from "../../store/history/history.ts";
+import { BLOCK_BYTES_MAX, RecentReadings } from "../../store/history/recent.ts";
+import type { OnRawFull } from "../../store/history/write.ts";
 import { Copies } from "../data/copies/copies.ts";
 import type { Ingest } from "../data/ingest/ingest.ts";
 import { LogAppender } from "../data/ingest/log-appender.ts";
@@ -48,7 +49,16 @@ export function dataParts(
 ) {
   const { site, clock, meter, logger, random } = options;
   const { log, stamps, limits, monitor, storageAlerts, failed, ended } = parts;
-  const history = new History({ retentionMs: { ...options.retentionMs } });
+  const onRawFull: OnRawFull = (device, metric, count) =>
+    devices().discards.add({
+      sender: { device },
+      count,
+      unit: "reading",
+      reason:
+        `${JSON.stringify(metric)} has more than ${RAW_READINGS_PER_MINUTE_MAX} readings in a minute. The further ones ` +
+        "count in the summaries, but are not kept as single readings. Send fewer, or use a histogram.",
+    });
+  const history = new History({ retentionMs: { ...options.retentionMs }, onRawFull });
   const { retentionMs } = history;
   const row = (device: string): DeviceRow | undefined => projection.rows.get(device);
   const dispatch = dispatcherOf(clock, parts, devices);
@@ -59,7 +69,7 @@ export function dataParts(
     meter,
     logger,
     store: options.state,
-    recent: new RecentReadings(),
+    recent: new RecentReadings(BLOCK_BYTES_MAX, onRawFull),
     checkpointMs: limits.checkpointMs,
     onFull: (full) => storageAlerts.full("state", full),
     onApplied: (applied: readonly Applied[]) => {

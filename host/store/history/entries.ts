@@ -140,17 +140,20 @@ export function lackedEntries(
   });
 }
 
-/** Adds sorted entries. Summaries have true times, and readings those that the clock gave. */
+/**
+ * Adds sorted entries. Summaries have true times, and readings those that the clock gave. Returns how many
+ * readings are only in the roll-ups, because their minute was full.
+ */
 export function writeEntries(
   transaction: StateTransaction,
   series: string,
   entries: readonly Entry[],
   clock = 0,
-): void {
+): number {
   const readings = entries.flatMap(([timeMs, value, summary]) =>
     summary ? [] : { timeMs, value: value ?? Number.NaN },
   );
-  writeSeries({ transaction, series, clock }, readings);
+  const rawFull = writeSeries({ transaction, series, clock }, readings);
   for (const stream of [MINUTES, HOURS]) {
     const { unitMs } = stream;
     const rollups = entries
@@ -161,6 +164,7 @@ export function writeEntries(
       }));
     writeRollups({ transaction, series, clock: 0 }, stream, rollups);
   }
+  return rawFull;
 }
 
 /** Adds up the entries that have a value. */

@@ -14,7 +14,7 @@ import { correctClock, correctionOf } from "./clocks.ts";
 import { Expiry, type ExpiryOptions } from "./expiry.ts";
 import { type RawPoint, type RollupPoint, SeriesReader } from "./read.ts";
 import { DAY_MS, type Resolution, type Span, seriesKey } from "./streams.ts";
-import { writeSeries } from "./write.ts";
+import { type OnRawFull, writeSeries } from "./write.ts";
 
 export type { RawPoint, RollupPoint } from "./read.ts";
 export type { Resolution } from "./streams.ts";
@@ -44,6 +44,8 @@ export const RETENTION_MS: Readonly<Record<Resolution, number>> = {
 
 export interface HistoryOptions {
   readonly retentionMs?: Partial<Record<Resolution, number>>;
+  /** Whoever merges batches into this history calls it. */
+  readonly onRawFull?: OnRawFull;
 }
 
 export interface HistoryQuery {
@@ -73,11 +75,13 @@ export interface AppendResult {
 
 export class History {
   readonly retentionMs: Readonly<Record<Resolution, number>>;
+  readonly onRawFull: OnRawFull | undefined;
   readonly #configuredMs: Readonly<Record<Resolution, number>>;
   readonly #expiry: Expiry;
 
   constructor(options: HistoryOptions = {}) {
     this.retentionMs = { ...RETENTION_MS, ...options.retentionMs };
+    this.onRawFull = options.onRawFull;
     this.#configuredMs = { ...this.retentionMs };
     this.#expiry = new Expiry(this.retentionMs);
   }

@@ -6,7 +6,7 @@ import type { StateReader, StateStore, StateTransaction } from "../state-store.t
 import { BLOCKS_PREFIX, batchPrefix, deviceOfBlock, readBatches, writeBatches } from "./batches.ts";
 import { isBlockIntact, seriesOfBlocks } from "./block.ts";
 import { DAY_MS, endOf, MINUTE_MS } from "./streams.ts";
-import { writeSeries } from "./write.ts";
+import { type OnRawFull, writeSeries } from "./write.ts";
 
 /** A merge rewrites about three pages for each series. With this pause, that comes to 100 MB a day. */
 const PAUSE_MS_PER_SERIES = 10_000;
@@ -44,6 +44,7 @@ export function mergeStep(
   transaction: StateTransaction,
   last: number,
   onDamaged?: (device: string) => void,
+  onRawFull?: OnRawFull,
 ): boolean {
   const batches = readBatches(transaction);
   const prefixes = batches.filter(({ number }) => number <= last).map(({ number }) => batchPrefix(number));
@@ -64,7 +65,7 @@ export function mergeStep(
       else onDamaged?.(device);
       bytes += block.length;
     }
-    bytes += SERIES_BYTES * mergeBlocks(transaction, device, blocks);
+    bytes += SERIES_BYTES * mergeBlocks(transaction, device, blocks, onRawFull);
     from = `${first[0]}\0`;
   }
   return false;
@@ -84,9 +85,12 @@ export function mergeBlocks(
   transaction: StateTransaction,
   device: string,
   blocks: readonly Uint8Array[],
+  onRawFull?: OnRawFull,
 ): number {
   const all = seriesOfBlocks(blocks);
-  for (const { metric, clock, points } of all)
-    writeSeries({ transaction, series: `${device}/${metric}`, clock }, points);
+  for (const { metric, clock, points } of all) {
+    const count = writeSeries({ transaction, series: `${device}/${metric}`, clock }, points);
+    if (count > 0) onRawFull?.(device, metric, count);
+  }
   return all.length;
 }

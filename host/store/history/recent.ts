@@ -11,6 +11,7 @@ import { BlockBuilder, isBlockIntact } from "./block.ts";
 import { correctionOf } from "./clocks.ts";
 import { type Reading, TIME_MS_MAX } from "./history.ts";
 import { mergeBlocks } from "./merge.ts";
+import type { OnRawFull } from "./write.ts";
 
 /**
  * A device that sends this much between two checkpoints fills pages by itself, so its readings go straight
@@ -27,6 +28,7 @@ export interface DeviceReadings {
 export type ReadingsAdder = (device: string, readings: DeviceReadings["readings"]) => void;
 
 export class RecentReadings {
+  readonly onRawFull: OnRawFull | undefined;
   readonly #blockBytesMax: number;
   #blocks = new Map<string, BlockBuilder>();
   /** The index already lists this batch, whose blocks a checkpoint is still encoding. */
@@ -35,7 +37,8 @@ export class RecentReadings {
   readonly #parts = new Map<number, { readonly clock: number; fromMs: number; toMs: number }>();
   #bytes = 0;
 
-  constructor(blockBytesMax = BLOCK_BYTES_MAX) {
+  constructor(blockBytesMax = BLOCK_BYTES_MAX, onRawFull?: OnRawFull) {
+    this.onRawFull = onRawFull;
     this.#blockBytesMax = blockBytesMax;
   }
 
@@ -67,7 +70,7 @@ export class RecentReadings {
       }
       if (block.sizeBytes < this.#blockBytesMax) this.#bytes += block.sizeBytes;
       else {
-        mergeBlocks(transaction, device, [block.block()]);
+        mergeBlocks(transaction, device, [block.block()], this.onRawFull);
         this.#blocks.delete(device);
         this.#busyDevices.add(device);
       }
@@ -89,7 +92,12 @@ export class RecentReadings {
     const unsaved = this.#blocks.get(device);
     this.#blocks.delete(device);
     this.#bytes -= unsaved?.sizeBytes ?? 0;
-    mergeBlocks(transaction, device, unsaved === undefined ? blocks : [...blocks, unsaved.block()]);
+    mergeBlocks(
+      transaction,
+      device,
+      unsaved === undefined ? blocks : [...blocks, unsaved.block()],
+      this.onRawFull,
+    );
   }
 
   /** Returns the value of a key that exists only in memory. */
@@ -120,7 +128,7 @@ export class RecentReadings {
     const blocks = this.#blocks;
     for (const [device, block] of blocks) {
       const isBusy = this.#busyDevices.has(device);
-      if (isBusy) mergeBlocks(transaction, device, [block.block()]);
+      if (isBusy) mergeBlocks(transaction, device, [block.block()], this.onRawFull);
       if (isBusy || block.sizeBytes === 0) blocks.delete(device);
       else {
         batch.series += block.metrics.length;

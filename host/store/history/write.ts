@@ -30,6 +30,9 @@ const BURST_MIN = 100;
 /** Up to this many readings of a clock that was briefly wrong are kept in the place of their roll-ups. */
 const SHIFTED_MAX = 120;
 
+/** Gets the number of a metric's readings that are only in the roll-ups, because their minute was full. */
+export type OnRawFull = (device: string, metric: string, count: number) => void;
+
 interface Timed {
   readonly timeMs: number;
   readonly value: number;

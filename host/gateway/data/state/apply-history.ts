@@ -53,12 +53,13 @@ export function applyHistoryEdit(
     const added = lackedEntries(transaction, series, valid, { own: addedBy(transaction, series, importId) });
     const offMs = correctionOf(transaction, clock);
     const timed = offMs === 0 ? added : added.map(([timeMs, value]): Entry => [timeMs - offMs, value]);
-    writeEntries(
+    const rawFull = writeEntries(
       transaction,
       series,
       timed.filter(([timeMs]) => timeMs >= 0),
       clock,
     );
+    if (rawFull > 0) editing.recent.onRawFull?.(row.id, metric, rawFull);
     if (importId !== undefined)
       noteImported(transaction, series, { importId, device: row.id, metric, storedMs: wallMs }, added);
     const imported = isNews || added.length === 0 ? undefined : spanOf(added);

@@ -192,7 +192,8 @@ export class Maintenance {
     while (this.#merging !== undefined && !this.#closed && clock.monotonicMs() < endMs) {
       const last = this.#merging;
       await state.transaction((transaction) => {
-        if (mergeStep(transaction, last, (device) => onError(damaged(device)))) this.#merging = undefined;
+        if (mergeStep(transaction, last, (device) => onError(damaged(device)), history.onRawFull))
+          this.#merging = undefined;
       });
       await new Promise<void>((resolve) => clock.alarm(0, resolve));
     }
