@@ -21,6 +21,7 @@ export function environmentsPage(): string {
       },
       { title: "why", of: ({ why }) => why },
     ]),
+    "On the following storage, the log and `tardi doctor` warn at once, and the alert `STORAGE_UNSAFE` follows after five minutes. A container's volume without a name counts as temporary.",
     table(Object.entries(STORAGE_WARNINGS), [
       { title: "data on", of: ([storage]) => storage },
       { title: "warning", of: ([, text]) => text },

@@ -131,6 +131,8 @@ function mountsOf(read: ReadText): Mount[] {
 }
 
 const MMC_MAJOR = "179:";
+/** Without a named volume, Docker and Podman make one with a random name, which the next container does not get. */
+const PASSING_VOLUME = /kubernetes\.io~empty-dir|\/volumes\/[0-9a-f]{64}\/_data/;
 
 /** Of the mounts above the folder the deepest counts, and of equal ones the last. */
 function storageOf(system: System, folder: string): Platform["storage"] {
@@ -139,7 +141,7 @@ function storageOf(system: System, folder: string): Platform["storage"] {
     .sort((a, b) => a.point.length - b.point.length)
     .at(-1);
   if (mount === undefined) return "disk";
-  if (/^(tmpfs|ramfs|overlay)$/.test(mount.type) || mount.root.includes("kubernetes.io~empty-dir"))
+  if (/^(tmpfs|ramfs|overlay)$/.test(mount.type) || PASSING_VOLUME.test(mount.root))
     return "temporary storage";
   if (/^(nfs4?|cifs|smb3|ceph|fuse\.(sshfs|glusterfs|gcsfuse))$/.test(mount.type)) return "network share";
   const isCard =

@@ -367,6 +367,13 @@ export const KINDS = {
     cause: "The history, the log or another program keeps growing.",
     advice: "Free disk space, or lower store.history.maxMb and store.retentionMb.",
   },
+  STORAGE_UNSAFE: {
+    severity: "warning",
+    when: "the gateway has run for five minutes with its data folder on temporary storage or on a network share",
+    cause:
+      "Devices forget what the gateway has acknowledged. Temporary storage is lost with its container or the power, and a network share makes file locks and memory-mapped files unsafe.",
+    advice: "Run `tardi backup`, and restore it on a local disk or a named volume.",
+  },
   MEMORY_LOW: {
     severity: "warning",
     when: "less than 5 % of the memory is available for two minutes",
@@ -421,7 +428,7 @@ export const KINDS = {
   },
   FORWARD_BLOCKED: {
     severity: "warning",
-    when: "the upstream broker accepts no messages for ten seconds",
+    when: "the upstream broker accepts no messages for ten seconds, or messages may have been lost on their way",
     cause: "The upstream broker is unreachable or rejects the messages.",
     advice: "Check the network to the upstream broker, and test the connection with `tardi doctor`.",
   },

@@ -17,6 +17,7 @@ const probes = {
 const MachineResources = Type.Object({
   diskFreeBytes: figure("Free space on the disk that holds the data folder"),
   diskBytes: Type.Optional(Count),
+  unsafeStorage: Type.Optional(oneOf(["temporary storage", "network share"] as const)),
   diskWrittenPerDayBytes: figure("Bytes that all programs write to the data folder's disk in a day"),
   cardWornShare: figure("The used share of its life that an eMMC reports, 0 to 1"),
   cardLifeLeftYears: figure(

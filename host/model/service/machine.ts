@@ -3,6 +3,8 @@ export interface MachineResources {
   /** The data folder's file system. */
   readonly diskFreeBytes?: number;
   readonly diskBytes?: number;
+  /** It is present if that storage may lose or damage what the gateway has acknowledged. */
+  readonly unsafeStorage?: "temporary storage" | "network share";
   /** What all programs have written to its disk, over the last day. */
   readonly diskWrittenPerDayBytes?: number;
   /** For an SD card or eMMC: the wear that it reports, and an estimate of how long it lasts at that rate. */

@@ -21,7 +21,11 @@ export interface MachineWatch {
 /** Shares and the delay are absent until the second sample. */
 export async function watchMachine(data: string, clock: Clock): Promise<MachineWatch> {
   let disk: MachineResources = await diskOf(data);
-  const wear = new DiskWear(blockDeviceOf(data), detectPlatform(data).storage === "SD card");
+  const { storage } = detectPlatform(data);
+  const unsafe = (storage === "temporary storage" || storage === "network share") && {
+    unsafeStorage: storage,
+  };
+  const wear = new DiskWear(blockDeviceOf(data), storage === "SD card");
   let worn = wear.sample(uptime());
   const stopWear = every(WEAR_MS, clock, () => {
     worn = wear.sample(uptime());
@@ -66,7 +70,7 @@ export async function watchMachine(data: string, clock: Clock): Promise<MachineW
     isAsking = false;
   });
   return {
-    resources: () => ({ ...disk, ...worn, ...figures }),
+    resources: () => ({ ...disk, ...unsafe, ...worn, ...figures }),
     close: () => {
       stop();
       stopWear();

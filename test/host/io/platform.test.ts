@@ -121,6 +121,14 @@ test.each([
   loadLayers("", "t.yaml", { overrides: choicesFor(found) });
 });
 
+test.each([
+  ["ab".repeat(32), "temporary storage"],
+  ["tardigrade_data", "disk"],
+])("Docker's volume %s counts as %s", (name, storage) => {
+  const line = `9 600 8:1 /var/lib/docker/volumes/${name}/_data /data rw - ext4 /dev/sda1 rw`;
+  expect(platform(mounted(CONTAINER, line)).storage).toBe(storage);
+});
+
 test("the configuration overrules a choice, also with the usual default", () => {
   const { config, chosen } = loadLayers("store: { syncPauseMs: 0 }", "t.yaml", {
     choicesAt: () => choicesFor({ ...platform(PI), memoryMb: 512 }),

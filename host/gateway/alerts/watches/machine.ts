@@ -1,4 +1,4 @@
-/** The node runs short of disk, memory, processor or file handles. */
+/** The node runs short of disk, memory, processor or file handles, or its storage is unsafe. */
 
 import { dueWhile } from "../../../io/every.ts";
 import type { Finding } from "../../../model/alerts/records.ts";
@@ -28,6 +28,18 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
     finding: ({ diskFreeBytes, diskBytes }) => ({
       code: "DISK_LOW",
       summary: `The disk is nearly full: ${size(diskFreeBytes)} of ${size(diskBytes)} are free`,
+    }),
+  },
+  storage: {
+    // A first try in a container needs no alert.
+    forMs: 5 * MINUTE_MS,
+    pressure: ({ unsafeStorage }) => Number(unsafeStorage !== undefined),
+    finding: ({ unsafeStorage }) => ({
+      code: "STORAGE_UNSAFE",
+      summary:
+        unsafeStorage === "network share"
+          ? "The data folder is on a network share, where its files can be damaged"
+          : "The data folder is on temporary storage, so all readings and settings can be lost",
     }),
   },
   memory: {
