@@ -7,8 +7,12 @@
 #   mqtt: { host: 0.0.0.0, port: 8883, tls: { cert: auto, key: auto }, listeners: [{ port: 1883, tls: false }] }
 #   virtualAddress: { hook: [/etc/tardigrade/hook.sh, 192.168.1.250, eth0] }
 #
-# Needs Debian's iproute2 and iputils-arping, and under systemd
-# AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW.
+# It needs Debian's iproute2 and iputils-arping. Under systemd, add these lines with `systemctl edit tardigrade`:
+#
+#   [Service]
+#   AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW
+#   CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW
+#   RestrictAddressFamilies=AF_PACKET
 set -eu
 address=$1 interface=$2 event=$3
 

@@ -8,7 +8,7 @@ import type { PluginRunner } from "../../../../host/io/seams.ts";
 import { component, WORLD } from "../../../support/gateway/plugins.ts";
 
 const base64 = (hex: string): string => Buffer.from(hex.replaceAll(" ", ""), "hex").toString("base64");
-const thingsStack = (hex: string) => ({
+const thingsStack = (hex: string, port = 2) => ({
   topic: "v3/farm@ttn/devices/barn-1/up",
   json: {
     end_device_ids: {
@@ -18,7 +18,7 @@ const thingsStack = (hex: string) => ({
     },
     received_at: "2026-05-04T10:00:00.123456789Z",
     uplink_message: {
-      f_port: 85,
+      f_port: port,
       f_cnt: 7,
       frm_payload: base64(hex),
       rx_metadata: [{ rssi: -71, snr: 9.5 }],
@@ -31,7 +31,7 @@ const chirpStack = (hex: string) => ({
     deduplicationId: "3ac7e3c4-4401-4b8d-9386-a5c902f9202d",
     time: "2026-05-04T12:00:00.5+02:00",
     deviceInfo: { applicationName: 'say "farm"', deviceName: "barn", devEui: "24e124136b500001" },
-    fPort: 85,
+    fPort: 2,
     data: base64(hex),
   },
 });
@@ -69,6 +69,19 @@ describe.each([
       expected,
     );
     expect(new Set(decoded?.readings.map((reading) => reading.timeMs))).toEqual(new Set([timeMs]));
+  });
+
+  test.runIf(name === "lht65")("a payload of another port gives no readings", async () => {
+    const { topic, json } = thingsStack(hex, 5);
+    const payload = new TextEncoder().encode(JSON.stringify(json));
+    expect(decodedOf(await plugin.call({ kind: "decode", topic, payload }), "lora")).toBeUndefined();
+  });
+
+  test.runIf(name === "lht65")("an unplugged probe gives a mark of failure", async () => {
+    const { topic, json } = thingsStack("CB F6 0B 0D 03 76 01 7F FF 7F FF");
+    const payload = new TextEncoder().encode(JSON.stringify(json));
+    const decoded = decodedOf(await plugin.call({ kind: "decode", topic, payload }), "lora");
+    expect(decoded?.readings.at(-1)).toMatchObject({ metric: "probe-temperature", value: -127 });
   });
 
   test("none of its messages", async () => {
