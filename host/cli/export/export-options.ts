@@ -33,7 +33,7 @@ export function addExport(program: Command): void {
       ]),
     )
     .option("--site <name>", "add the tag site and the field unit to the line protocol")
-    .option("--mark-estimates", "add time_estimated to raw readings")
+    .option("--mark-estimates", "add the column time_estimated even if no time is an estimate")
     .option(
       "--threads <n>",
       "number of worker threads (default: one per CPU core)",

@@ -334,9 +334,7 @@ export const Telemetry = Type.Object(
         last: Type.Optional(
           Type.Number({ description: "Last reading of a counter or total in the minute or hour" }),
         ),
-        isTimeEstimated: Type.Optional(
-          Type.Boolean({ description: "The gateway had to estimate when the reading's boot began" }),
-        ),
+        isTimeEstimated: Type.Optional(Type.Boolean({ description: "The reading's time is an estimate" })),
         isEstimated: Type.Optional(Type.Boolean()),
         count: Type.Optional(Count),
         min: Type.Optional(Type.Number()),

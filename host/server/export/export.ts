@@ -5,6 +5,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
+import { isTimeEstimated } from "../../gateway/data/state/estimated-times.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
 import { historyDamaged } from "../../store/history/damage.ts";
 import { TIME_MS_MAX } from "../../store/history/history.ts";
@@ -24,7 +25,7 @@ export interface HistoryExport
     Omit<SeriesChoice, "range"> {
   /** Adds this tag, and each metric's unit, to the line protocol. */
   readonly site?: string;
-  /** Adds the column or field time_estimated to raw readings. */
+  /** Adds the column time_estimated even if no row needs it. */
   readonly markEstimates?: boolean;
   /** The default is one for each CPU core. */
   readonly threads?: number;
@@ -39,8 +40,7 @@ export async function exportHistory(
   const { resolution, format, threads = Math.min(availableParallelism(), EXPORT_THREADS_MAX) } = options;
   const range = { fromMs: 0, toMs: TIME_MS_MAX, ...given };
   if (range.toMs <= range.fromMs) throw requestError("--to must be after --from.");
-  const { site, markEstimates, states } = options;
-  if (markEstimates && resolution !== "raw") throw requestError("--mark-estimates needs --resolution raw.");
+  const { site, states } = options;
   if (site !== undefined && format !== "influx") throw requestError("--site needs --format influx.");
   const path = join(options.data, "state");
   if (!existsSync(join(path, DATABASE)))
@@ -53,9 +53,12 @@ export async function exportHistory(
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
   const mustBeUndisturbed = guardReading(path);
   const { chosen, devices, unsaved, reader } = await findSeries(state, { ...options, range });
+  const estimatedOf = (device: string) =>
+    devices.get(device)?.estimated?.filter((span) => isTimeEstimated([span], range.fromMs, range.toMs)) ?? [];
+  const markEstimates = options.markEstimates || chosen.some(({ device }) => estimatedOf(device).length > 0);
   const queries = chosen.map((series) => {
     const row = site === undefined ? undefined : devices.get(series.device);
-    const estimated = markEstimates ? (devices.get(series.device)?.estimated ?? []) : undefined;
+    const estimated = markEstimates ? estimatedOf(series.device) : undefined;
     return { ...series, ...range, site, estimated, unit: row?.values[series.metric]?.unit };
   });
   const line = progress?.(`Exporting ${queries.length} series`);

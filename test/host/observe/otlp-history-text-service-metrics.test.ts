@@ -111,7 +111,7 @@ describe("OpenTelemetry", () => {
 });
 
 test.each([
-  ["csv", "day", "03-01,a,x y,3,2,4,2\r\n"],
+  ["csv", "day", "03-01,a,x y,3,2,4,2,false\r\n"],
   [
     "influx",
     "hour",

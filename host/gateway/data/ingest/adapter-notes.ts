@@ -20,6 +20,8 @@ export interface AdapterNotes extends Pick<AdapterTime, "statedMs"> {
   readonly waitedMs?: number;
   /** It comes from the same payload as the message before it. */
   readonly continues: boolean;
+  /** It has waited for an unknown time, so the time of its arrival is only an estimate. */
+  readonly isEstimated?: boolean;
 }
 
 /** The states of a third-party device, which may be more than a message of the protocol can hold. */

@@ -7,6 +7,7 @@ import type { Hello } from "../../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
 import type { Clock } from "../../../io/seams.ts";
 import { isSetTime } from "../../../model/wall-clock.ts";
+import type { AdapterNotes } from "./adapter-notes.ts";
 import { SAME_ORIGIN_MS } from "./boot-origins.ts";
 import type { IngestOptions } from "./ingest-options.ts";
 import { checksumOfNames, type MetricNames, OTHER_CLOCK, type RecordContext } from "./record-context.ts";
@@ -103,13 +104,20 @@ export class DeviceBoots {
     return this.#find(session, boot) !== undefined;
   }
 
-  /** Returns the context of a message. `statedMs` is the time that a third-party device gave to it. */
-  contextOf(session: Session, message: Numbered, clock: number, statedMs?: number): RecordContext {
+  /** Returns the context of a message. Only that of a third-party device has notes. */
+  contextOf(
+    session: Session,
+    message: Numbered,
+    clock: number,
+    notes?: Pick<AdapterNotes, "statedMs" | "isEstimated">,
+  ): RecordContext {
+    const statedMs = notes?.statedMs;
     const boot = this.#find(session, message.boot) ?? this.estimate(session, message.boot, [message]);
     boot.lastUs = Math.max(boot.lastUs, endOf(message));
     if (message.kind === "error" && message.code === ERRORS.TIME_ESTIMATED.number)
       this.#deviceOf(session).isEstimating = true;
-    const start = statedMs === undefined ? boot : statedStart(statedMs - message.uptimeUs / 1000);
+    const own = notes?.isEstimated ? { ...boot, isEstimated: true } : boot;
+    const start = statedMs === undefined ? own : statedStart(statedMs - message.uptimeUs / 1000);
     const { present, helloUs } = this.#deviceOf(session);
     // A board's reports have the changes of its states since its hello. An earlier change has waited in its RAM.
     // The same holds for the changes that it has skipped. An adapter sends only those of the past.

@@ -303,8 +303,7 @@ export class Ingest {
     if (message.kind === "later") return this.#later(session, message, payload);
     const heard = message.hlc === undefined || this.#options.appender.receiveStamp(message.hlc);
     const mayWait = mayWaitForSync(session, message, this.#options.clock.monotonicMs(), notes?.isPatient);
-    const context = (clock: number): RecordContext =>
-      this.#boots.contextOf(session, message, clock, notes?.statedMs);
+    const context = (clock: number): RecordContext => this.#boots.contextOf(session, message, clock, notes);
     const isFullyDecoded = speaksKnownProtocol(session);
     const how = {
       device: session.device,

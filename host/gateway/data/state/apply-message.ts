@@ -275,7 +275,7 @@ function noteEstimate(
 ): void {
   const { boot } = start;
   for (const { timeMs } of readings) addEstimated(row, { life, clock, boot, fromMs: timeMs, toMs: timeMs });
-  if (life === row.life && !row.boots.some((one) => one.boot === boot))
+  if (life === row.life && !isAdapterBoot(boot) && !row.boots.some((one) => one.boot === boot))
     addBoot(row, { ...start, isEstimated: true, ...(clock !== OTHER_CLOCK && { mappedMs: wallMs }) });
 }
 

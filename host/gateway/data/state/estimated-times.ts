@@ -1,7 +1,11 @@
 /** Remembers in which spans of a device's history the times are estimates (ingest/device-boots.ts). */
 
+import { isAdapterBoot } from "../ingest/adapter-boots.ts";
+
 /** Beyond this many spans of a device, the oldest loses its mark. */
 const SPANS_MAX = 16;
+/** An adapter's boot also has true times, so only the late readings of one delivery share a span. */
+const DELIVERY_PAUSE_MS = 60_000;
 
 export interface EstimatedSpan {
   /** The last boot in the span. Boots that follow each other share one. */
@@ -22,7 +26,8 @@ interface Row {
 export function addEstimated(row: Row, added: EstimatedSpan): void {
   const last = row.estimated?.at(-1);
   const isSame = last?.clock === added.clock && last.life === added.life;
-  if (isSame && (added.boot === last.boot || added.boot === last.boot + 1)) {
+  const isApart = isAdapterBoot(added.boot) && added.fromMs - (last?.toMs ?? 0) > DELIVERY_PAUSE_MS;
+  if (isSame && !isApart && (added.boot === last.boot || added.boot === last.boot + 1)) {
     last.boot = added.boot;
     last.fromMs = Math.min(last.fromMs, added.fromMs);
     last.toMs = Math.max(last.toMs, added.toMs);
@@ -43,6 +48,11 @@ export function moveEstimated(
   return spans.length > 0;
 }
 
-export function isTimeEstimated(spans: readonly EstimatedSpan[] | undefined, timeMs: number): boolean {
-  return spans?.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs <= toMs) === true;
+/** With `endMs`, it returns whether any time from `timeMs` until before then is an estimate. */
+export function isTimeEstimated(
+  spans: readonly Pick<EstimatedSpan, "fromMs" | "toMs">[] | undefined,
+  timeMs: number,
+  endMs = timeMs + 1,
+): boolean {
+  return spans?.some(({ fromMs, toMs }) => endMs > fromMs && timeMs <= toMs) === true;
 }

@@ -114,6 +114,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   #dropped = 0;
   /** Readings that nobody knows the time of, since the last event that told of them. */
   #late = 0;
+  #isLate = false;
   #reportedVersion = 0;
   #reportedSession: number | undefined;
   #isReportOld = false;
@@ -177,6 +178,12 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     if (traceparent === this.#trace?.traceparent) return;
     this.#flushBatch();
     this.#trace = traceparent === undefined ? undefined : { traceparent };
+  }
+
+  setLate(isLate: boolean): void {
+    if (isLate === this.#isLate) return;
+    this.#flushBatch();
+    this.#isLate = isLate;
   }
 
   describe(description: ProxyDescription): void {
@@ -475,7 +482,13 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     const continues = this.#message !== undefined && this.#outbox.seq > this.#message.afterSeq;
     this.#outbox.add(
       message,
-      { isPatient: this.#isPatient, waitedMs: this.#waitedMs, statedMs, continues },
+      {
+        isPatient: this.#isPatient,
+        waitedMs: this.#waitedMs,
+        statedMs,
+        continues,
+        isEstimated: this.#isLate,
+      },
       this.#isAwaited,
     );
   }

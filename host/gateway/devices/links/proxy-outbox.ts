@@ -68,12 +68,21 @@ export class ProxyOutbox {
   /** Throws for a message that the log could never take, and that would block all later ones. */
   add(
     message: Message & Numbered,
-    { isPatient, waitedMs = 0, statedMs, continues }: AdapterNotes,
+    { isPatient, waitedMs = 0, statedMs, continues, isEstimated = false }: AdapterNotes,
     isAwaited = false,
   ): void {
     if (!isPackable(message)) encodeMessage(message);
     this.seq = message.seq;
-    this.#queue.push({ message, isAwaited, isPatient, waitedMs, statedMs, continues, stored: undefined });
+    this.#queue.push({
+      message,
+      isAwaited,
+      isPatient,
+      waitedMs,
+      statedMs,
+      continues,
+      isEstimated,
+      stored: undefined,
+    });
   }
 
   /** Resolves when all messages so far are on the disk. */

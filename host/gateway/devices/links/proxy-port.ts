@@ -65,6 +65,8 @@ export interface ProxyPort {
    * an event tells of it.
    */
   cameLate?(count: number): void;
+  /** While it is true, the time of each reading and event that has none from its device is marked as an estimate. */
+  setLate?(isLate: boolean): void;
   /**
    * Promises that no reading is dropped until the next stored(). Throws QUEUE_FULL if there is no room; the
    * sender must then not be acknowledged.

@@ -252,8 +252,10 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     const { id, port, values } = this;
     const [leftOut, counts] = [[] as string[], { late: 0, old: 0 }];
     const timeOf = (own: MessageTime): number | undefined | "old" => {
+      const isUntimed = isLate && !own.isTooOld && own.timeMs === undefined;
       if (own.isTooOld) counts.old += 1;
-      else if (isLate && own.timeMs === undefined) counts.late += 1;
+      else if (isUntimed) counts.late += 1;
+      port.setLate?.(isUntimed);
       return own.isTooOld ? "old" : (own.timeMs ?? defaultMs);
     };
     // A value can arrive within the millisecond that it states.
@@ -280,6 +282,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       if (name === undefined) leftOut.push(event.name);
       else if (timeMs !== "old") port.event(name, event.value, timeMs, isDeviceTime(own, event.timeMs));
     }
+    port.setLate?.(false);
     if (time.isDoubtful && !this.#hasDoubted) {
       this.#hasDoubted = true;
       this.#host.monitor.report("CLOCK_DRIFT", {

@@ -100,6 +100,7 @@ function subjectOf(
       return others.flat().sort((a, b) => a - b)[0];
     },
     absences: (range) => (row === undefined ? [] : absencesIn(host, row, range)),
+    estimated: () => waitFor(row?.estimated ?? []),
     read: () => waitFor(new SummaryReader(history, state, { ...series, nowMs: clock.wallMs() }).forwards()),
     *consumption() {
       return (yield* storedConsumption(host, { ...query, ...series }, metric)).periods;

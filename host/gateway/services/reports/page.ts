@@ -24,6 +24,7 @@ import {
 } from "../../../model/service/reports.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { Summaries } from "../../../store/history/summaries.ts";
+import { isTimeEstimated } from "../../data/state/estimated-times.ts";
 import { eachPeriod, periodsIn, startsLater } from "../consumption/periods.ts";
 import { calculateFigures, type Figures, MARGIN_MS, rounded } from "./figures.ts";
 
@@ -41,6 +42,8 @@ export interface ReportSubject {
   began(): Steps<number | undefined>;
   /** Returns the device's absences that touch a range. A fleet server does not know them. */
   absences?(range: Span): readonly Absence[];
+  /** Returns the spans, with both their ends, in which the times of readings are estimates. */
+  estimated?(range: Span): Steps<readonly Span[]>;
   read(range: Span): Steps<Summaries>;
   consumption(periods: readonly Period[]): Steps<readonly ConsumptionPeriod[]>;
 }
@@ -133,11 +136,12 @@ export function* seriesOf(
   const amounts = new Map(
     (isMeter(metric) ? yield* subject.consumption(calendar.periods) : []).map((one) => [one.name, one]),
   );
+  const estimated = subject.estimated && (yield* subject.estimated(calendar));
   const limited = { ...metric, above, below };
   // In a zone such as India's, the hour of the first reading may begin on the day before that reading.
   const isEarly = calendar.beganMs !== undefined && figures[0]?.count === 0 && figures[0].gapMs === 0;
   const rows = yield* mapInSteps(figures.slice(Number(isEarly)), (one) =>
-    rowOf(one, limited, amounts.get(one.name)),
+    rowOf(one, limited, amounts.get(one.name), estimated),
   );
   return {
     site,
@@ -161,6 +165,7 @@ function rowOf(
   figures: Figures,
   metric: ReportSubject["metric"],
   counted: ConsumptionPeriod | undefined,
+  estimated: readonly Span[] | undefined,
 ): ReportRow {
   const { sum, min, max, coveredMs, area, beyondMs, isEstimated, ...row } = figures;
   const { cutTo: _, ...amount } = counted ?? row;
@@ -169,6 +174,7 @@ function rowOf(
   const remarks = [
     row.cutTo && `only ${row.cutTo}`,
     isEstimated && "estimated from roll-ups",
+    row.count > 0 && isTimeEstimated(estimated, row.fromMs, row.toMs) && "some times are estimates",
     doubts && `consumption: ${doubts}`,
   ]
     .filter(Boolean)

@@ -28,6 +28,31 @@ async function rig(settings: object = {}) {
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 
+test("readings without a time that have waited at the broker are marked, and those between two outages are not", async () => {
+  const { site, meter } = await rig();
+  for (const n of [0, 2]) {
+    meter.publish("s/meter", { n });
+    await site.pass(5);
+    site.inject("shutdown", { at: site.node, for: "50s" });
+    await site.pass(20);
+    meter.publish("s/meter", { n: n + 1 });
+    await site.pass(90);
+  }
+  meter.publish("s/meter", { n: 4 });
+  await site.pass(5);
+  const query = { device: "s-meter", metric: "n", fromMs: 0, toMs: site.world.nowMs, limit: 9 };
+  const points = site.gateway.history({ ...query, resolution: "raw" });
+  expect(points.map(({ isTimeEstimated = false }) => isTimeEstimated)).toEqual([
+    false,
+    true,
+    false,
+    true,
+    false,
+  ]);
+  const { series } = await site.settle(site.request("report", { target: "s-meter", from: "today" }));
+  expect(series).toMatchObject([{ rows: [{ remarks: "some times are estimates" }] }]);
+});
+
 test("each reading and each press is stored once, whenever the gateway ends", async () => {
   const { site, meter, stored } = await rig();
   const { node, world } = site;

@@ -63,7 +63,6 @@ test("a spreadsheet takes no state for a formula", async () => {
 
 test.each([
   [{}, { fromMs: 5, toMs: 5 }, "--to must be after --from"],
-  [{ markEstimates: true, resolution: "hour" }, {}, "--mark-estimates needs --resolution raw"],
   [{ site: "s" }, {}, "--site needs --format influx"],
   [{ site: "s", format: "influx", markEstimates: true }, { fromMs: 5, toMs: 6 }, "holds no history"],
   [{ resolution: "hour" }, { toMs: 1 }, "holds no history"],

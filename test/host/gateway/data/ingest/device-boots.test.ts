@@ -62,7 +62,7 @@ test("only a message of the present boot refers to its hello for the names", () 
     names: other,
     isBacklog: true,
   });
-  expect(shown(boots.contextOf(session, message(2, 20), 9, T + 50))).toBe("40!");
+  expect(shown(boots.contextOf(session, message(2, 20), 9, { statedMs: T + 50 }))).toBe("40!");
 });
 
 test("eight earlier boots of the same life are remembered", () => {
