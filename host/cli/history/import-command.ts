@@ -31,11 +31,15 @@ export async function importCommand(file: string, options: Options & Partial<Imp
     );
     for (const text of [...content.layout, layout, ...content.notes, ...notes, ""]) note(text);
     const lines: Line[] = [];
-    for (const { runs, covered, shown: _, ...head } of plans) {
+    for (const { runs, covered, amounts, shown: _, ...head } of plans) {
       let outcome: EditOutcome = { readings: 0, skipped: covered, expired: 0 };
+      const common = { ...head, dryRun: options.dryRun, importId };
+      // It goes first, because the readings must never count without it.
+      if (amounts !== undefined)
+        await bridge.request("history/import", { ...common, amounts, rows: [] }, WAITING).catch(interrupted);
       for (const run of runs)
         for (const rows of pagesOf(run)) {
-          const request = { ...head, dryRun: options.dryRun, importId, rows };
+          const request = { ...common, rows };
           outcome = sumOf([
             outcome,
             await bridge.request("history/import", request, WAITING).catch(interrupted),

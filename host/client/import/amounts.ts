@@ -4,6 +4,7 @@
  */
 import { requestError } from "../../../protocols/error.ts";
 import type { ImportTarget } from "../../model/schemas/history-edits.ts";
+import { type ImportedAmounts, MISSING_SPANS_MAX, type TimeSpan } from "../../model/service/consumption.ts";
 import { converted, rounded } from "../../model/units.ts";
 import { DAY_MS } from "../../store/history/streams.ts";
 import type { ValueKind } from "./options.ts";
@@ -33,8 +34,8 @@ export interface Run {
 export interface Counter {
   readonly times: Float64Array;
   readonly values: Float64Array;
-  /** How often periods are missing between two rows. */
-  readonly gaps: number;
+  /** The spans between two rows for which periods are missing. */
+  readonly gaps: readonly TimeSpan[];
 }
 
 /** `kind` is that of the metric. Throws REQUEST_INVALID if the numbers could be either. */
@@ -89,20 +90,23 @@ export function counterOf(series: FileSeries, kind: ValueKind, unit: string): Co
     times[count - 1] = timeMs;
     values[count - 1] = rounded(converted(sum, series.unit || unit, unit || series.unit) ?? sum);
   };
+  const missing: TimeSpan[] = [];
   for (const [at, amount] of rows.values.entries()) {
+    const [fromMs = 0, toMs = 0] = [times[count - 1], froms[at]];
+    if (count > 0 && fromMs < toMs) missing.push({ fromMs, toMs });
     if (count === 0 || times[count - 1] !== froms[at]) add(froms[at] as number);
     sum = rounded(sum + amount);
     add(tos[at] as number);
   }
-  return { times: times.subarray(0, count), values: values.subarray(0, count), gaps };
+  return { times: times.subarray(0, count), values: values.subarray(0, count), gaps: missing };
 }
 
 export interface Joined {
   readonly runs: readonly Run[];
   /** The readings that are left out, because the meter has counted their time itself. */
   readonly covered: number;
-  /** When the count must fall, because the metric's later readings leave no room for the amounts. */
-  readonly fallsMs: readonly number[];
+  /** It is absent unless the runs add up amounts. */
+  readonly amounts?: ImportedAmounts;
 }
 
 type Reading = ImportTarget["first"];
@@ -111,7 +115,10 @@ type Reading = ImportTarget["first"];
  * Returns the readings that continue the metric's own. Two counters must not alternate, so nothing is added
  * between the first and the last reading that the metric has in the file's time.
  */
-export function joined({ times, values }: Counter, { before, first, last, after }: ImportTarget): Joined {
+export function joined(
+  { times, values, gaps }: Counter,
+  { before, first, last, after }: ImportTarget,
+): Joined {
   const [startMs = 0, endMs = 0] = [times[0], times.at(-1)];
   const indexFrom = (timeMs: number): number =>
     timeMs > endMs ? times.length : times.findIndex((ms) => ms >= timeMs);
@@ -121,6 +128,8 @@ export function joined({ times, values }: Counter, { before, first, last, after 
     return from + (to - from) * Math.min(Math.max((timeMs - fromMs) / (toMs - fromMs), 0), 1);
   };
   const fallsMs: number[] = [];
+  const spans: TimeSpan[] = [];
+  const missing: TimeSpan[] = [];
   let covered = times.length;
   const between = (previous: Reading, next: Reading): Run => {
     const [from, to] = [indexFrom((previous?.timeMs ?? 0) + 1), next ? indexFrom(next.timeMs) : times.length];
@@ -138,13 +147,44 @@ export function joined({ times, values }: Counter, { before, first, last, after 
     const run = { times: times.slice(from, from + length), values: values.slice(from, from + length) };
     if (next && length > to - from)
       [run.times[length - 1], run.values[length - 1]] = [next.timeMs - 1, countAt(next.timeMs)];
-    if (falls && next.value > 0 && length > 0) fallsMs.push(next.timeMs);
+    if (length > 0) {
+      const span = {
+        fromMs: Math.max(previous?.timeMs ?? 0, startMs),
+        toMs: Math.min(next?.timeMs ?? endMs, endMs),
+      };
+      spans.push(span);
+      if (falls) fallsMs.push(next.timeMs);
+      // Where the sum is made to continue a reading, nothing tells what was counted between the two.
+      if (previous && offset === onwards) missing.push({ fromMs: previous.timeMs, toMs: span.fromMs });
+      for (const { fromMs, toMs } of gaps)
+        missing.push({ fromMs: Math.max(fromMs, span.fromMs), toMs: Math.min(toMs, span.toMs) });
+      if (next && offset >= backwards) missing.push({ fromMs: span.toMs, toMs: next.timeMs });
+    }
     covered -= to - from;
     return { times: run.times, columns: [run.values.map((value) => rounded(value + offset))] };
   };
   const head = { ...between(before, first), isBackwards: true };
   const runs = first !== undefined && first.timeMs < endMs ? [head, between(last, after)] : [head];
-  return { runs, covered, fallsMs };
+  const amounts = {
+    covered: spans,
+    missing: fewest(missing.filter(({ fromMs, toMs }) => fromMs < toMs)),
+    fallsMs,
+  };
+  return { runs, covered, ...(spans.length > 0 && { amounts }) };
+}
+
+/** Joins the nearest of the sorted spans until a correction has room for them. */
+function fewest(spans: readonly TimeSpan[]): TimeSpan[] {
+  const pauseBefore = (at: number): number =>
+    (spans[at]?.fromMs ?? 0) - (spans[at - 1]?.toMs ?? Number.NEGATIVE_INFINITY);
+  const firsts = [...spans.keys()]
+    .sort((a, b) => pauseBefore(b) - pauseBefore(a))
+    .slice(0, MISSING_SPANS_MAX)
+    .sort((a, b) => a - b);
+  return firsts.map((first, at) => ({
+    fromMs: (spans[first] as TimeSpan).fromMs,
+    toMs: (spans[(firsts[at + 1] ?? spans.length) - 1] as TimeSpan).toMs,
+  }));
 }
 
 function filledRows({ times, columns: [values = times], lengths }: FileSeries) {

@@ -4,7 +4,7 @@ import { requestError } from "../../../protocols/error.ts";
 import { unitText } from "../../../protocols/unit-text.ts";
 import { keyOfName } from "../../gateway/control/expressions/translation.ts";
 import type { ImportTarget } from "../../model/schemas/history-edits.ts";
-import { isMeter } from "../../model/service/consumption.ts";
+import { importText, isMeter } from "../../model/service/consumption.ts";
 import { converted } from "../../model/units.ts";
 import type { BridgeClient } from "../bridge-client.ts";
 import { counterOf, type Joined, joined, type Run, readingsOf, valueKindOf } from "./amounts.ts";
@@ -21,10 +21,7 @@ interface Matched extends FileSeries {
   readonly target: ImportTarget;
 }
 
-export interface Plan extends Pick<FileSeries, "device" | "metric" | "unit" | "resolution"> {
-  readonly runs: readonly Run[];
-  /** The periods that the metric's own readings cover. */
-  readonly covered: number;
+export interface Plan extends Pick<FileSeries, "device" | "metric" | "unit" | "resolution">, Joined {
   /** What a person needs to check how the file was read. */
   readonly shown: Readonly<Record<"label" | "units" | "values", string>> & {
     readonly rows: readonly number[][];
@@ -93,7 +90,7 @@ async function planOf(
   const { label, device, metric, resolution, target } = series;
   const kind = values ?? valueKindOf(series, target.kind);
   let { unit } = series;
-  let sent: Joined = { runs: [readingsOf(series, isMeter(target))], covered: 0, fallsMs: [] };
+  let sent: Joined = { runs: [readingsOf(series, isMeter(target))], covered: 0 };
   let valuesText = resolution === "raw" ? "readings" : `summaries by ${resolution}`;
   if (kind !== "readings") {
     if (resolution !== "raw") throw requestError("Amounts cannot be imported as summaries.");
@@ -110,12 +107,9 @@ async function planOf(
     );
     const total = `${counter.values.at(-1)} ${unitText(unit)}`.trim();
     valuesText = `amounts ${kind === "amounts" ? "from" : "until"} each time, ${total} in all`;
-    for (const time of sent.fallsMs.map((ms) => new Date(ms).toISOString()))
-      notes.push(
-        `${metric} falls at ${time}, where its later readings begin. So that the fall does not count, run: tardi corrections replaced ${device} ${JSON.stringify(metric)} ${time}`,
-      );
-    if (counter.gaps > 0)
-      notes.push(`Gaps between the periods of "${label}", which count as no consumption: ${counter.gaps}.`);
+    const { amounts } = sent;
+    if (amounts !== undefined && amounts.missing.length + amounts.fallsMs.length > 0)
+      notes.push(`${metric}: ${importText(amounts, (ms) => new Date(ms).toISOString())}`);
   }
   if (!isMeter(target) && (kind !== "readings" || series.lengths !== undefined))
     notes.push(
@@ -131,8 +125,7 @@ async function planOf(
   const [firstRows = []] = pagesOf(series);
   return {
     ...head,
-    runs: sent.runs,
-    covered: sent.covered,
+    ...sent,
     shown: { label, units: units || "none", values: valuesText, rows: firstRows.slice(0, SHOWN_ROWS) },
   };
 }

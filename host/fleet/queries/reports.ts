@@ -104,6 +104,7 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
         (yield* waitFor(query<{ ms: number | null }>(BEGINNING, [site, device, series])))[0]?.ms ?? undefined
       );
     },
+    estimated: ({ fromMs, toMs }) => waitFor(query<Span>(ESTIMATED, [series, fromMs / 1000, toMs / 1000])),
     read,
     *consumption(wanted) {
       const state = status.states?.find(
@@ -118,7 +119,8 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
         const facts = {
           corrections:
             status.corrections?.filter(
-              (one) => one.metric === name && one.toMs >= span.fromMs && one.fromMs <= span.toMs,
+              (one) =>
+                one.metric === name && (one.amounts || (one.toMs >= span.fromMs && one.fromMs <= span.toMs)),
             ) ?? [],
           resetsMs: changes.slice(1).map(({ ms }) => ms),
         };
@@ -201,6 +203,10 @@ const BEGINNING = `select ${msOf(`coalesce(${FIRST_HOUR} filter (where series = 
   where site = $1 and device = $2`;
 const READINGS = `select ${msOf("time")} as "timeMs", value ${OF_SERIES}
   and time >= to_timestamp($2) and time < to_timestamp($3) order by time, value`;
+/** No zone's day begins within a quarter of an hour. */
+const ESTIMATED = `select ${msOf("min(time)")} as "fromMs", ${msOf("max(time)")} as "toMs" from fleet.readings
+  where series = $1 and is_time_estimated and time >= to_timestamp($2) and time < to_timestamp($3)
+  group by floor(date_part('epoch', time) / 900)`;
 const CHANGES = `select ${msOf("time")} as ms from (
     select time, message->'reported'->$3::text as value, lag(message->'reported'->$3::text) over (order by time) as before
     from fleet.events where site = $1 and device = $2 and type = 'state' and message->'reported' ? $3) states

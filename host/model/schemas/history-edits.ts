@@ -1,6 +1,7 @@
 /** The requests that change the stored history, and their answer. */
 import { type Static, Type } from "typebox";
 import { fields, oneOf, TimeMs, Word } from "../operations/schema-parts.ts";
+import { MISSING_SPANS_MAX } from "../service/consumption.ts";
 
 /** The uplink takes no later time. */
 export const END_MS = 1e14;
@@ -17,6 +18,22 @@ const Unit = Type.Optional(
   Type.String({ maxLength: 32, description: "Unit of the rows, which are converted to the metric's" }),
 );
 const ImportId = Type.String({ ...Word, description: "Requests with the same id are undone together" });
+
+const spans = (description: string, maxItems: number) =>
+  Type.Array(Type.Object({ fromMs: time("Its start"), toMs: time("The first time after it") }), {
+    maxItems,
+    description,
+  });
+
+/** An import adds readings before and after those that the metric has, so it has at most two runs of them. */
+export const Amounts = Type.Object(
+  {
+    covered: spans("The spans for which the import adds readings", 2),
+    missing: spans("The spans whose amounts are unknown", MISSING_SPANS_MAX),
+    fallsMs: Type.Array(time("Time of a fall that does not count"), { maxItems: 2 }),
+  },
+  { description: "What the readings that an import has made of a meter's amounts cannot show" },
+);
 
 export const Deletion = fields({
   ...common,
@@ -35,6 +52,7 @@ export const Import = fields({
   ...common,
   unit: Unit,
   importId: Type.Optional(ImportId),
+  amounts: Type.Optional(Amounts),
   resolution: Type.Optional(oneOf(["raw", "minute", "hour"] as const)),
   rows: Type.Array(Type.Array(Type.Number(), { minItems: 2, maxItems: 5 }), {
     description: "Each row is [timeMs, value], or [timeMs, mean, min, max, count] for a minute or an hour",

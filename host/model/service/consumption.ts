@@ -23,6 +23,8 @@ export const DOUBTS_MAX = 20;
 export const CORRECTIONS_MAX = 500;
 export const COMMENT_CHARS_MAX = 200;
 export const CORRECTION_KINDS = ["exclude", "value", "replaced"] as const;
+/** An import notes at most this many missing spans of a metric. Beyond that, the nearest ones are joined. */
+export const MISSING_SPANS_MAX = 50;
 export const VERDICTS = ["left out", "restart", "jump counted", "jump left out"] as const;
 
 export interface ConsumptionQuery {
@@ -89,8 +91,8 @@ export interface Doubt {
 export interface Correction {
   readonly id: string;
   readonly metric: string;
-  /** Readings are left out, one has another value, or the meter was replaced. */
-  readonly kind: (typeof CORRECTION_KINDS)[number];
+  /** Readings are left out, one has another value, the meter was replaced, or an import has added up amounts. */
+  readonly kind: (typeof CORRECTION_KINDS)[number] | "imported";
   readonly timeMs: number;
   /** The readings in this span, including both ends, are affected. */
   readonly fromMs: number;
@@ -98,13 +100,30 @@ export interface Correction {
   readonly value?: number;
   /** The stored value, if the correction is about one reading that was still kept. */
   readonly original?: number;
+  /** Only the kind "imported" has these two. Its own span is empty, so it leaves no reading out. */
+  readonly importId?: string;
+  readonly amounts?: ImportedAmounts;
   readonly by: string;
   readonly madeMs: number;
   readonly comment?: string;
   readonly undone?: { readonly by: string; readonly timeMs: number };
 }
 
-export interface CorrectionRequest extends Pick<Correction, "metric" | "kind" | "value" | "by" | "comment"> {
+/** What the readings that an import has made of amounts cannot show. */
+export interface ImportedAmounts {
+  /** The spans for which it has added readings. They replace what earlier imports have noted of them. */
+  readonly covered: readonly TimeSpan[];
+  /** The counter stands still in these spans only because their amounts are unknown. */
+  readonly missing: readonly TimeSpan[];
+  /** The counter falls at these times only because the sum has ended above the meter's later readings. */
+  readonly fallsMs: readonly number[];
+}
+
+/** It ends before `toMs`. */
+export type TimeSpan = Pick<Period, "fromMs" | "toMs">;
+
+export interface CorrectionRequest extends Pick<Correction, "metric" | "value" | "by" | "comment"> {
+  readonly kind: (typeof CORRECTION_KINDS)[number];
   readonly device: string;
   /** Milliseconds since 1970, or a time such as "2026-03-01 14:30:05" in the site's time zone. */
   readonly at: string | number;
@@ -146,7 +165,8 @@ export function remarksOf(period: ConsumptionPeriod): string {
 
 /** Describes a correction in one sentence. */
 export function correctionText(correction: Correction, timeText: (ms: number) => string): string {
-  const { kind, timeMs, fromMs, toMs, value, original } = correction;
+  const { kind, timeMs, fromMs, toMs, value, original, amounts } = correction;
+  if (amounts !== undefined) return importText(amounts, timeText);
   const at = timeText(timeMs);
   if (kind === "replaced") return `The meter was replaced at ${at}.`;
   const reading = original === undefined ? `The reading at ${at}` : `The reading ${original} at ${at}`;
@@ -154,4 +174,17 @@ export function correctionText(correction: Correction, timeText: (ms: number) =>
   return fromMs === timeMs && toMs > fromMs
     ? `The readings from ${at} to ${timeText(toMs)} are excluded.`
     : `${reading} is excluded.`;
+}
+
+/** Says in whole sentences what an import's amounts lack, and where their sum falls. */
+export function importText({ missing, fallsMs }: ImportedAmounts, timeText: (ms: number) => string): string {
+  const [first, ...others] = missing;
+  const more =
+    others.length > 0 ? `, and of ${others.length} more ${others.length === 1 ? "span" : "spans"}` : "";
+  const sentences = fallsMs.map((ms) => `The imported sum falls at ${timeText(ms)}, which does not count.`);
+  if (first !== undefined)
+    sentences.unshift(
+      `The import lacks the amounts from ${timeText(first.fromMs)} to ${timeText(first.toMs)}${more}, so that time is marked as incomplete.`,
+    );
+  return sentences.join(" ") || "An import has added amounts that an earlier one lacked.";
 }

@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { finish, type Steps } from "../../../host/core/steps.ts";
 import type { HistoryEdit } from "../../../host/gateway/data/ingest/history-edit.ts";
 import { applyHistoryEdit } from "../../../host/gateway/data/state/apply-history.ts";
+import { addCorrections } from "../../../host/gateway/data/state/corrections.ts";
 import { newRow } from "../../../host/gateway/data/state/device-row.ts";
 import { Meanings } from "../../../host/gateway/data/state/meanings.ts";
 import type { GatewayHost } from "../../../host/gateway/feature-api/feature.ts";
@@ -57,8 +58,16 @@ async function open(stored: Readonly<Record<string, readonly Entry[]>> = {}) {
     log: { recordBytesMax: 1e6 },
     longReads: { run: run as never },
     time: { isSet: true },
-    projection: { applied: 1e9, holes: { progress: undefined } },
-    appender: { append: (body) => edits.push(Object(body).edit), durable },
+    projection: { applied: 1e9, holes: { progress: undefined }, idle: async () => undefined },
+    appender: {
+      append: (body) => {
+        const { edit } = Object(body);
+        if (edit.correction === undefined) return edits.push(edit);
+        addCorrections(row, [edit.correction]);
+        return 0;
+      },
+      durable,
+    },
     row: () => row,
     queries: { device: () => undefined },
   });
@@ -73,19 +82,21 @@ async function open(stored: Readonly<Record<string, readonly Entry[]>> = {}) {
   };
   const pointsOf = (metric: string, resolution: "raw" | "hour" = "raw") =>
     history.query(state, { device: "a", metric, resolution, fromMs: 0, toMs: 1e14 }).points;
-  const days = (from: number, to: number) => {
+  const periods = (from: number, to: number) => {
     const [first, last] = [from, to].map((day) => iso(START_MS + day * DAY_MS).slice(0, 10));
     const query = { device: "a", metric: "energy", from: first, to: last };
-    return finish(consumptionOf(host, query, fake({ kind: "counter", unit: "" }))).periods.map(
-      ({ amount }) => amount,
-    );
+    const corrections = row.corrections?.filter(({ undone }) => !undone) ?? [];
+    return finish(consumptionOf(host, query, fake({ kind: "counter", unit: "" }), { corrections })).periods;
   };
   return {
     state,
     history,
     service,
     pointsOf,
-    days,
+    row,
+    days: (from: number, to: number) => periods(from, to).map(({ amount }) => amount),
+    incomplete: (from: number, to: number) =>
+      periods(from, to).map(({ isIncomplete = false }) => isIncomplete),
     valuesOf: (metric: string) => pointsOf(metric).map(({ last }) => last),
   };
 }
@@ -122,10 +133,34 @@ test.each([
   ["twice", [0, 3, 0, 3]],
   ["with overlaps", [1, 2, 0, 2, 1, 3]],
 ])("amounts that are imported %s give each day its sum", async (name, spans) => {
-  const { days } = await open();
+  const { days, incomplete } = await open();
   for (let at = 0; at < spans.length; at += 2)
     expect(await imported(amounts(spans[at] ?? 0, spans[at + 1] ?? 0))).toContain("amounts from each time");
   expect(days(0, 2)).toEqual([24, name === "in order" ? 0 : 24, 24]);
+  expect(incomplete(0, 2)).toEqual([false, name === "in order", false]);
+});
+
+test("a day whose amounts are partly missing is incomplete, however many such gaps a file has", async () => {
+  const { incomplete, row } = await open();
+  const isMissing = (at: number): boolean => at === 10 || (at > 2 * 96 && at <= 5 * 96 && at % 4 === 2);
+  await imported(
+    amounts(0, 6).filter((_, at) => !isMissing(at)),
+    "--dry-run",
+  );
+  expect(row.corrections).toBeUndefined();
+  await imported(amounts(0, 6).filter((_, at) => !isMissing(at)));
+  expect(incomplete(0, 5)).toEqual([true, false, true, true, true, false]);
+});
+
+test("a gap is incomplete again when the import that has filled it is undone", async () => {
+  const { incomplete, days } = await open();
+  for (const day of [0, 3, 1]) await imported(amounts(day, day + 1));
+  expect([days(0, 3), incomplete(0, 3)]).toEqual([
+    [24, 24, 0, 24],
+    [false, false, true, false],
+  ]);
+  await tardi("history undo");
+  expect(incomplete(0, 3)).toEqual([false, true, true, false]);
 });
 
 test.each([5000, 0.5])("amounts lead up to a meter that has reported %d since", async (value) => {
@@ -133,15 +168,11 @@ test.each([5000, 0.5])("amounts lead up to a meter that has reported %d since", 
     energy: range(49).map((hour) => [START_MS + 2 * DAY_MS + hour * HOUR_MS, value + 0.75 * hour]),
   });
   const text = await imported(amounts(0, 3));
-  expect([text.includes("their times already"), text.includes("corrections replaced")]).toEqual([
+  expect([text.includes("their times already"), text.includes("which does not count")]).toEqual([
     true,
     value < 48,
   ]);
-  // Without that correction, the small value counts as used since a reset.
-  expect([days(0, 3), valuesOf("energy")[0]]).toEqual([
-    [24, 24, value > 48 ? 18 : 18.5, 18],
-    value > 48 ? 4952 : 0,
-  ]);
+  expect([days(0, 3), valuesOf("energy")[0]]).toEqual([[24, 24, 18, 18], value > 48 ? 4952 : 0]);
 });
 
 test("a heading or an option says that a time is the end of its period", async () => {
@@ -162,7 +193,7 @@ test.each([
   [[3, 1, 2], "", "Add --values readings or --values amounts."],
   [[3, -1, 2], "--values amounts", "negative amounts.*kind: total"],
   [[3, 1, 2], "--values readings", "kWh readings"],
-  [[3, 1, "", 2], "--values amounts", "6 kWh in all .*Gaps between the periods"],
+  [[3, 1, "", 2], "--values amounts", "6 kWh in all .*lacks the amounts from"],
 ])("the hourly numbers %j with the options %j", async (values, flags, wanted) => {
   await open();
   const rows = [...values, ...(flags.includes("amounts") ? [0, 0] : [])].map(
@@ -175,7 +206,7 @@ test("an import that was interrupted goes on, and is undone as one", async () =>
   const { days, service, valuesOf } = await open();
   let pages = 0;
   gateway.answers["history/import"] = (request: never) =>
-    ++pages === 3 ? new TardigradeError("TIMED_OUT", "No.") : service.import(request);
+    ++pages === 4 ? new TardigradeError("TIMED_OUT", "No.") : service.import(request);
   expect(await imported(amounts(0, 8))).toContain("A part may be done.");
   expect(valuesOf("energy").length).toBeGreaterThan(0);
   await imported(amounts(0, 8));

@@ -92,6 +92,16 @@ test("a reading that begins an hour joins the roll-up that the hour already has"
   expect(await query("select sum from fleet.hourly order by hour")).toEqual([{ sum: 1 }, { sum: 6 }]);
 });
 
+test("a report's row says that it has estimated times", async () => {
+  const { write, query } = await open();
+  const late = { ...telemetry("b", 2, START_MS + 24 * HOUR_MS), isTimeEstimated: true };
+  await write([telemetry("a", 1, START_MS), late]);
+  const clock = { ...systemClock(), wallMs: () => START_MS + 25 * HOUR_MS };
+  const request = { from: "2025-03-01", to: "2025-03-02" };
+  const { series } = await new LongReads(clock).run(fleetReport(query, null, request, clock));
+  expect(series[0]?.rows.map(({ remarks }) => remarks)).toEqual([undefined, "some times are estimates"]);
+});
+
 const NAMES = [
   "cpu-cpu0-raspberr-2fedf7",
   "cpu-cpu0-raspberrypi-usage-idle",

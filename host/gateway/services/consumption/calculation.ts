@@ -17,6 +17,7 @@ import {
 import type { MetricSummary } from "../../../model/service/devices.ts";
 import { type Summaries, SummaryReader } from "../../../store/history/summaries.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { importFactsOf } from "./imported-amounts.ts";
 import { increasesOf } from "./increases.ts";
 import { type MeterFacts, MeterHistory } from "./meter-history.ts";
 import type { Increase } from "./pace.ts";
@@ -58,13 +59,15 @@ export function* consumptionIn(
   }: { readonly reader: Summaries; readonly timeZone: string | undefined; readonly nowMs: number },
   query: ConsumptionQuery,
   described: MetricSummary,
-  { resetsMs = [], corrections = [] }: Partial<MeterFacts>,
+  { resetsMs = [], corrections: all = [] }: Partial<MeterFacts>,
 ): Steps<Consumption> {
   const { device, metric, by = "day" } = query;
   const spans = yield* listInSteps(eachPeriod(timeZone, query, nowMs));
   const dayStartOf = (timeMs: number): number => startOf(timeZone, "day", timeMs);
   const { kind, wrapsAt } = described;
-  const facts = { isCounter: kind === "counter", wrapsAt, resetsMs, corrections, dayStartOf };
+  const { missing, fallsMs } = importFactsOf(all);
+  const corrections = all.filter((one) => one.kind !== "imported");
+  const facts = { isCounter: kind === "counter", wrapsAt, resetsMs, corrections, fallsMs, dayStartOf };
   const meter = new MeterHistory(reader, facts);
   yield* meter.read();
   const increases = yield* increasesOf(yield* samplesOf(meter.parts, facts), described, dayStartOf);
@@ -75,7 +78,9 @@ export function* consumptionIn(
   const periods = yield* mapInSteps(spans.entries(), ([at, span]): ConsumptionPeriod => {
     const period = periodOf(span, increases, edges[at] as Edge, edges[at + 1] as Edge);
     const isCorrected = corrections.some((one) => one.fromMs < span.toMs && one.toMs >= span.fromMs);
-    return isCorrected ? { ...period, isCorrected } : period;
+    const isIncomplete =
+      period.amount !== undefined && missing.some((one) => one.fromMs < span.toMs && one.toMs > span.fromMs);
+    return { ...period, ...(isIncomplete && { isIncomplete }), ...(isCorrected && { isCorrected }) };
   });
   yield;
   const total = rounded(periods.reduce((sum, { amount = 0 }) => sum + amount, 0));

@@ -3,7 +3,6 @@
 import { requestError } from "../../../../protocols/error.ts";
 import { knownDevice } from "../../../model/known-device.ts";
 import {
-  CORRECTIONS_MAX,
   type ConsumptionQuery,
   type ConsumptionService,
   type Correction,
@@ -12,17 +11,13 @@ import {
 import type { MetricSummary } from "../../../model/service/devices.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { correctionOf } from "./correcting.ts";
+import { storeCorrection } from "./store-correction.ts";
 
 const NAMED_MAX = 20;
 
 export const consumption: Feature<keyof ConsumptionService> = (host) => {
   const correctionsOf = (device: string): readonly Correction[] =>
     host.row(knownDevice(host.queries, device).id)?.corrections ?? [];
-  const store = async (device: string, correction: Correction): Promise<Correction> => {
-    await host.appender.durable(host.appender.append({ type: "edit", edit: { correction } }, { device }));
-    await host.projection.idle();
-    return correction;
-  };
   return {
     name: "consumption",
     answers: {
@@ -32,13 +27,8 @@ export const consumption: Feature<keyof ConsumptionService> = (host) => {
         return host.longReads.run(storedConsumption(host, query, metric), options);
       },
       corrections: correctionsOf,
-      correct: async (request) => {
-        const { device } = request;
-        const correction = correctionOf(host, request, meterOf(host, request));
-        if (correctionsOf(device).length < CORRECTIONS_MAX) return store(device, correction);
-        const message = `${device} has the maximum of ${CORRECTIONS_MAX} corrections. Repair the meter, or connect it under a new id.`;
-        throw requestError(message);
-      },
+      correct: async (request) =>
+        storeCorrection(host, request.device, correctionOf(host, request, meterOf(host, request))),
       undoCorrection: async (device, id, { by }) => {
         const found = correctionsOf(device).find((one) => one.id === id);
         if (found === undefined) {
@@ -47,7 +37,10 @@ export const consumption: Feature<keyof ConsumptionService> = (host) => {
         }
         return found.undone
           ? found
-          : store(device, { ...found, undone: { by, timeMs: Math.floor(host.clock.wallMs()) } });
+          : storeCorrection(host, device, {
+              ...found,
+              undone: { by, timeMs: Math.floor(host.clock.wallMs()) },
+            });
       },
     },
   };

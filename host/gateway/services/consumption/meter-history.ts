@@ -26,6 +26,8 @@ export interface MeterFacts {
   /** When the device has reported a new last reset, oldest first. */
   readonly resetsMs: readonly number[];
   readonly corrections: readonly Correction[];
+  /** When the sum of an import falls to the meter's own readings. */
+  readonly fallsMs?: readonly number[];
 }
 
 export class MeterHistory {
@@ -98,12 +100,13 @@ export class MeterHistory {
   }
 
   #troubleIn(summary: Summary, previous: Summary | undefined): keyof typeof OPENED_MAX | undefined {
-    const { isCounter, resetsMs, corrections } = this.#facts;
+    const { isCounter, resetsMs, corrections, fallsMs = [] } = this.#facts;
     const { fromMs, lastMs, min, max, last } = summary;
     const resetMs = resetsMs[firstIndex(resetsMs, (ms) => ms >= fromMs - RESET_SLACK_MS)];
     if (previous === undefined || (resetMs !== undefined && resetMs <= lastMs + RESET_SLACK_MS))
       return "fault";
     if (corrections.some((one) => one.fromMs <= lastMs && one.toMs >= fromMs)) return "fault";
+    if (fallsMs.some((ms) => ms >= fromMs && ms <= lastMs)) return "fault";
     if (widthOf(summary, previous) > WIDE_FACTOR * this.#usualWidth || (min === 0) !== (max === 0))
       return "fault";
     const fall = isCounter ? Math.max(previous.last - min, max - last) : 0;

@@ -2,6 +2,7 @@
 import { Type } from "typebox";
 import { operation } from "../../../model/operations/operation.ts";
 import { Count, fields, OfDevice, oneOf, TimeMs, Word } from "../../../model/operations/schema-parts.ts";
+import { Amounts } from "../../../model/schemas/history-edits.ts";
 import {
   COMMENT_CHARS_MAX,
   CORRECTION_KINDS,
@@ -56,12 +57,14 @@ const Correction = Type.Object(
   {
     id: Type.String(),
     metric: Type.String(),
-    kind: oneOf(CORRECTION_KINDS),
+    kind: oneOf([...CORRECTION_KINDS, "imported"] as const),
     timeMs: TimeMs("Time of the reading or of the replacement"),
     fromMs: TimeMs("Start of the affected readings"),
     toMs: TimeMs("End of the affected readings"),
     value: Type.Optional(Type.Number()),
     original: Type.Optional(Type.Number({ description: "The stored value, which stays in the history" })),
+    importId: Type.Optional(Type.String()),
+    amounts: Type.Optional(Amounts),
     by: Type.String(),
     madeMs: TimeMs("When the correction was made"),
     comment: Type.Optional(Type.String()),

@@ -59,6 +59,7 @@ export function* samplesOf(parts: readonly Summary[], facts: Facts): Steps<reado
     if (value !== undefined && !isOverruled) enter(samples, { timeMs, value, isEntered: true }, resetsMs);
   }
   for (const { kind, timeMs } of corrections) if (kind === "replaced") markReplacement(samples, timeMs);
+  for (const timeMs of facts.fallsMs ?? []) markImportedFall(samples, timeMs);
   return samples;
 }
 
@@ -148,4 +149,15 @@ function markReplacement(samples: Sample[], timeMs: number): void {
     if (stepTo(at) > stepTo(largest)) largest = at;
   const first = samples[largest];
   if (first !== undefined) samples[largest] = { ...first, restart: { amount: 0, isUnknown: true } };
+}
+
+/** Where only roll-ups are left, the times are not exact, so it is the nearest fall within an hour. */
+function markImportedFall(samples: Sample[], timeMs: number): void {
+  const from = firstIndex(samples, (one) => one.timeMs >= timeMs - HOUR_MS);
+  const end = firstIndex(samples, (one) => one.timeMs > timeMs + HOUR_MS);
+  const [nearest] = samples
+    .slice(from, end)
+    .filter(({ value }, at) => value < (samples[from + at - 1]?.value ?? value))
+    .sort((a, b) => Math.abs(a.timeMs - timeMs) - Math.abs(b.timeMs - timeMs));
+  if (nearest !== undefined) samples[samples.indexOf(nearest, from)] = { ...nearest, restart: { amount: 0 } };
 }

@@ -37,6 +37,7 @@ import { editsOf } from "../../data/state/edited-series.ts";
 import { appendEdit, versionFor } from "../../feature-api/append-edit.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { noteAmounts, undoAmounts } from "./import-notes.ts";
 import { stretchesOf } from "./stretches.ts";
 
 /** After this time, a request answers with what it has done, and says where to go on. */
@@ -150,6 +151,7 @@ function* importRows(host: GatewayHost, request: Static<typeof Import>): Steps<E
     const last = described && isMeter(described) ? max : value;
     return [Math.min(timeMs + unitMs - 1, nowMs), last, { unitMs, count, min, max, sum: value * count }];
   });
+  if (request.amounts && !request.dryRun) yield* waitFor(noteAmounts(host, request, request.amounts));
   yield* job.add(entries.sort(([a], [b]) => a - b).map(convert), { unit, importId });
   return job.outcome;
 }
@@ -181,6 +183,8 @@ function* undo(host: GatewayHost, request: Static<typeof Undo>): Steps<EditOutco
     throw requestError(
       `That is not the last import of ${request.metric} of ${request.device}, so it cannot be undone.`,
     );
+  // Once the readings are gone, an interrupted undo could not be repeated.
+  if (!request.dryRun) yield* waitFor(undoAmounts(host, request));
   const range = { fromMs: last.fromMs, toMs: Math.min(last.toMs, request.toMs ?? END_MS) };
   const edit = {
     version: versionFor(host, job.series, range),
