@@ -1,18 +1,31 @@
 /** Meters that close a contact for each unit: S0 outputs, reed switches, Hall sensors of flow and wind. */
-import { EdgeListener, Edges, now, PULL_UP, reported, SENSOR_RANGE } from "tardigrade/firmware";
+import {
+  CRITICAL,
+  EdgeListener,
+  Edges,
+  now,
+  PULL_UP,
+  reportError,
+  reported,
+  SENSOR_RANGE,
+} from "tardigrade/firmware";
 
 /** A shorter level is a spike, which no meter sends. */
 const PULSE_US_MIN: u64 = 100;
 /** No contact bounces for longer. */
 const BOUNCING_US_MAX: u64 = 100_000;
-/** So many dropped pulses are no accident, if each follows the one before within DROP_GAP_US. */
+/** So many dropped pulses in a row are no accident. Edges that outlast any bounce count as half of them. */
 const DROPS_MAX: u32 = 8;
+/** The next drop belongs to the row within this time, or within the longer one if no pulse was counted between. */
 const DROP_GAP_US: u64 = 1_000_000;
+const SLOW_DROP_GAP_US: u64 = 60_000_000;
+/** The gateway's alert ends a minute after the last error. */
+const REPORT_EVERY_US: u64 = 30_000_000;
 
 /**
  * Counts pulses to ground, each at its end; capability `pins`. Levels shorter than `bounceUs` are ignored:
- * 5,000 suits a reed switch, 100 a Hall sensor. Pulses that are too fast for it are reported as SENSOR_RANGE.
- * `status`: that of Edges.
+ * 5,000 suits a reed switch, 100 a Hall sensor. Pulses that are too short for it raise the critical alert
+ * SENSOR_RANGE, because the count lacks them. `status`: that of Edges.
  */
 export class PulseMeter implements EdgeListener {
   readonly status: i32;
@@ -28,6 +41,9 @@ export class PulseMeter implements EdgeListener {
   private settledUs: u64 = now();
   private droppedUs: u64 = 0;
   private drops: u32 = 0;
+  /** The rate is unknown until this time. */
+  private unknownUs: u64 = 0;
+  private nextReportUs: u64 = 0;
 
   constructor(
     private readonly pin: u32,
@@ -45,10 +61,10 @@ export class PulseMeter implements EdgeListener {
   }
   /**
    * Pulses a second, by the last two; it falls once two periods bring none. It is 0 before the second pulse, and NaN
-   * while the pulses are too fast for `bounceUs`.
+   * while the pulses are too short for `bounceUs`.
    */
   get hertz(): f64 {
-    if (this.drops >= DROPS_MAX && now() < this.droppedUs + DROP_GAP_US) return NaN;
+    if (now() < this.unknownUs) return NaN;
     if (this.count < 2) return 0;
     const periodUs = i64(this.periodUs);
     return 1_000_000 / f64(max(periodUs, i64(now() - this.pulseUs) - periodUs));
@@ -58,14 +74,17 @@ export class PulseMeter implements EdgeListener {
     const sinceUs = this.edgeUs;
     this.edgeUs = atUs;
     if (atUs - sinceUs < u64(this.bounceUs)) {
-      if (atUs - this.settledUs > max(BOUNCING_US_MAX, u64(this.bounceUs))) this.noteDrop(atUs);
+      if (atUs - this.settledUs > max(BOUNCING_US_MAX, u64(this.bounceUs)))
+        this.noteDrop(atUs, DROPS_MAX / 2);
       return;
     }
     // Long levels alternate, however a contact bounces. So two equal ones had a short pulse between them.
-    if (level != this.wasHigh && sinceUs - this.settledUs >= PULSE_US_MIN) this.noteDrop(atUs);
+    if (level != this.wasHigh && sinceUs - this.settledUs >= PULSE_US_MIN) this.noteDrop(atUs, 1);
     this.settledUs = atUs;
     if (level && this.wasHigh) {
       this.count += 1;
+      // The pulses are long enough again.
+      if (atUs - this.droppedUs >= DROP_GAP_US) this.unknownUs = 0;
       this.periodUs = sinceUs - this.pulseUs;
       this.pulseUs = sinceUs;
     }
@@ -73,9 +92,15 @@ export class PulseMeter implements EdgeListener {
   }
 
   /** Such pulses are not counted after all, because hum on the wire looks the same. */
-  private noteDrop(atUs: u64): void {
-    this.drops = atUs - this.droppedUs < DROP_GAP_US ? this.drops + 1 : 1;
+  private noteDrop(atUs: u64, weight: u32): void {
+    const gapUs = atUs - this.droppedUs;
+    const isInRow = gapUs < (this.pulseUs > this.droppedUs ? DROP_GAP_US : SLOW_DROP_GAP_US);
+    this.drops = min(DROPS_MAX, isInRow ? this.drops + weight : weight);
     this.droppedUs = this.settledUs = atUs;
-    if (this.drops == DROPS_MAX) reported(-SENSOR_RANGE, "pulse-meter", this.pin);
+    if (this.drops < DROPS_MAX) return;
+    this.unknownUs = atUs + max(DROP_GAP_US, 2 * gapUs);
+    if (atUs < this.nextReportUs) return;
+    this.nextReportUs = atUs + REPORT_EVERY_US;
+    reportError(SENSOR_RANGE, "pulse-meter", this.pin, CRITICAL);
   }
 }

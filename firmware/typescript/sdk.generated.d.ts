@@ -1776,8 +1776,8 @@ declare module "tardigrade/firmware/drivers/oled" {
 declare module "tardigrade/firmware/drivers/pulse-meter" {
   /**
    * Counts pulses to ground, each at its end; capability `pins`. Levels shorter than `bounceUs` are ignored:
-   * 5,000 suits a reed switch, 100 a Hall sensor. Pulses that are too fast for it are reported as SENSOR_RANGE.
-   * `status`: that of Edges.
+   * 5,000 suits a reed switch, 100 a Hall sensor. Pulses that are too short for it raise the critical alert
+   * SENSOR_RANGE, because the count lacks them. `status`: that of Edges.
    */
   export class PulseMeter {
     private readonly isPulseMeter: true;
@@ -1789,7 +1789,7 @@ declare module "tardigrade/firmware/drivers/pulse-meter" {
     take(): u32;
     /**
      * Pulses a second, by the last two; it falls once two periods bring none. It is 0 before the second pulse, and NaN
-     * while the pulses are too fast for `bounceUs`.
+     * while the pulses are too short for `bounceUs`.
      */
     get hertz(): f64;
   }

@@ -36,6 +36,15 @@ test.for([
   expect(await gateway.command("hertz")).toBe(contact.pulseMs < 5 ? -1 : 5);
 });
 
+test("pulses that the count lacks are a critical error for as long as they come, however slowly", async () => {
+  const meter = new PulseMeter({ pin: 15, pulseMs: 2 });
+  const { clock, gateway } = await app.start({ parts: { meter } });
+  meter.hertz = 0.5;
+  await clock.advance("61s");
+  expect([await gateway.command("hertz"), gateway.errors()]).toEqual([-1, ["SENSOR_RANGE", "SENSOR_RANGE"]]);
+  expect(gateway.records.find(({ type }) => type === "error")?.severity).toBe("critical");
+});
+
 test("a DHT gives the present temperature, and not that of the call before", async () => {
   const parts = { old: new Dht11({ pin: 2 }), fine: new Dht22({ pin: 3 }) };
   const { clock, gateway } = await app.start({ parts });
