@@ -93,6 +93,8 @@ export interface BuiltApp {
   readonly sampling?: Sampling;
   /** Its pins and saved values. */
   readonly needs: BuildNeeds;
+  /** Why it must not run on a Pico 2. */
+  readonly pico2Refusals?: readonly string[];
   readonly warnings: readonly string[];
 }
 
@@ -231,6 +233,7 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
     ...(compiled.isRecursive && { isRecursive: true }),
     used,
     sampling: rehearsed.sampling,
+    ...(rehearsed.pico2Refusals.length > 0 && { pico2Refusals: rehearsed.pico2Refusals }),
     needs: {
       ...(manifest.revision && { revision: manifest.revision }),
       ...rehearsed.needs,

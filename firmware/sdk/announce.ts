@@ -20,6 +20,7 @@ export const USES_WRONG_CHOICES: u32 = 14;
 export const USES_WAKE_PIN: u32 = 15;
 export const USES_PLAIN_OUTPUT: u32 = 16;
 export const USES_RETAINED: u32 = 24;
+export const USES_LOAD_THAT_CANNOT_WAIT: u32 = 25;
 
 /** Does nothing on a board, and the optimizer removes it. The build replaces it while it runs setup(). */
 export function announce(_what: u32, _value: u32): void {}

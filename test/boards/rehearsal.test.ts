@@ -2,6 +2,7 @@
 /** What the build finds by running setup(): refused declarations, too much memory, and memory that varies. */
 import { describe, expect, test } from "vitest";
 import { buildApp } from "../../boards/toolchain/build.ts";
+import { fitBoards } from "../../boards/toolchain/release/fit-boards.ts";
 import { buildFirmware } from "../../host/simulation/tools/firmware/firmware.ts";
 import type { TardigradeError } from "../../protocols/error.ts";
 import { appWriter } from "../support/boards/written-app.ts";
@@ -11,6 +12,7 @@ const IMPORTS = [
   "import { after, Analog, Args, commandArgument, commandText, Edges, every, HIGH, I2c, Input, line, metric,",
   "onCommand, Output, Pin, Pwm, shadowNumber, shadowText, Spi, stored, Uart, wallMs } from 'tardigrade/firmware';",
   "import { Dht22 } from 'tardigrade/firmware/drivers/dht22';",
+  "import { HcSr04 } from 'tardigrade/firmware/drivers/hc-sr04';",
   "function nothing(): void {} function done(_args: Args): i32 { return 0; }",
 ].join(" ");
 /** The first statement is on line 3. */
@@ -199,13 +201,18 @@ test("a trap in setup() names its line and its index", async () => {
   expect(message).toMatch(/app\.ts:4: top level or setup\(\) traps.*index 5 of an array of length 4/s);
 });
 
-test("edges that rely on a Pico 2's pull-down get a warning", async () => {
+test("edges that rely on a Pico 2's pull-down are refused there", async () => {
   const lines = inSetup([
     "new Edges(6);",
     "new Edges(7, 1); new Input(9);",
     "new Edges(8); // tardi-expect-refusal",
+    "new HcSr04(10, 11);",
   ]);
-  expect((await build(lines, "pico2")).warnings).toEqual([
-    expect.stringMatching(/app\.ts:3.*pin 6 .*RP2350-E9/),
-  ]);
+  const path = write(lines);
+  const { message } = await failure(buildApp({ path, board: "pico2", isDraft: true }));
+  expect(message.split("\n").slice(0, -1)).toEqual([expect.stringMatching(/app\.ts:3.*pin 6 .*RP2350-E9/)]);
+  const apps = [await buildApp({ path, board: "virtual", isDraft: true })];
+  expect([apps[0]?.warnings, fitBoards(apps, ["pico"])]).toEqual([[], { warnings: [] }]);
+  expect(() => fitBoards(apps, ["pico2"])).toThrow("RP2350-E9");
+  expect(fitBoards(apps, undefined).boards?.filter((name) => name.startsWith("pico"))).toEqual(["pico"]);
 });

@@ -11,6 +11,8 @@ export interface Problem {
   readonly text: string;
   /** The app can still run, such as where the board lacks a kind of hardware or has an erratum. */
   readonly isWarning?: boolean;
+  /** It is no problem on any other board. */
+  readonly isOfPico2?: boolean;
   /** The app has run into a limit that large tables raise. */
   readonly isTableFull?: boolean;
 }
@@ -172,19 +174,21 @@ export function busProblem(
 }
 
 /** Checks a pin whose edges are watched. The firmware avoids the erratum for an input that is only read. */
-export function weakPullDown(pin: number, mode: number | undefined, board: Board): Problem | undefined {
-  if (!board.name.startsWith("pico2") || mode !== MODE_PULLED_DOWN) return undefined;
+export function weakPullDown(pin: number, mode: number | undefined): Problem | undefined {
+  if (mode !== MODE_PULLED_DOWN) return undefined;
   return {
     text:
       `On early Pico 2 boards, the pull-down of pin ${pin} is too weak to bring it low again (erratum ` +
       "RP2350-E9). Use PULL_UP. If a part drives the pin, or a resistor of at most 8.2 kΩ pulls it down, " +
       "add // tardi-expect-refusal to this line.",
-    isWarning: true,
+    isOfPico2: true,
   };
 }
 
 /** This announcement matters only to an app that powers down. */
 export const WAKE_PIN = 15;
+/** This one matters only to an app that has a Sleep. */
+export const UNWAITING_LOAD = 25;
 /** By the numbers of firmware/sdk/announce.ts. */
 const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string | false | undefined>> = {
   1: (channel, board) => channel >= board.adcChannels && missingChannel(channel, board),
@@ -211,6 +215,8 @@ const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string
   [WAKE_PIN]: (pin, board) =>
     board.wakePins?.includes(pin) === false &&
     `Pin ${pin} cannot wake the board ${board.name} when it is powered down. Use one of the pins ${board.wakePins.join(", ")}.`,
+  [UNWAITING_LOAD]: () =>
+    "An app that calls Sleep itself cannot wait for its settings, so a replacement board would drive this by the defaults. Sleep with dutyCycle(). If the defaults do no harm here, add // tardi-expect-refusal to this line.",
 };
 
 export function announcedProblem(what: number, value: number, board: Board): Problem | undefined {

@@ -37,6 +37,8 @@ export interface Rehearsed {
   readonly refusals: readonly string[];
   /** One of them has run into a limit that large tables raise. */
   readonly isTableFull?: boolean;
+  /** What a build for a Pico 2 would refuse. A release is built once for all boards. */
+  readonly pico2Refusals: readonly string[];
   readonly warnings: readonly string[];
   /** Set if the memory that setup() takes depends on what it reads. */
   readonly allocationWarning: string | undefined;
@@ -77,13 +79,11 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
       !isExpected(frame?.place) &&
       finished.every((run) => run.problems.some((other) => where(other.frame) === where(frame))),
   );
-  const told = (isWarning: boolean) => [
-    ...new Set(
-      problems
-        .filter((one) => !!one.isWarning === isWarning)
-        .map((one) => `${where(one.frame)}: ${one.text}`),
-    ),
+  const texts = (some: typeof problems) => [
+    ...new Set(some.map((one) => `${where(one.frame)}: ${one.text}`)),
   ];
+  const here = problems.filter(({ isOfPico2 }) => !isOfPico2 || board.name.startsWith("pico2"));
+  const told = (isWarning: boolean) => texts(here.filter((one) => !!one.isWarning === isWarning));
   const most = Math.max(first.heapEnd, ...later.map(({ heapEnd }) => heapEnd));
   const other = later.findIndex((run) => isDifferent(run, first));
   const spareBytes = other < 0 ? 0 : Math.max(SPARE_BYTES_MIN, most - first.heapEnd);
@@ -100,6 +100,7 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
     needs: first.needs,
     hasSwitch: [first, ...later].some(({ hasSwitch }) => hasSwitch),
     refusals: [...told(false), ...formerProblemsOf(first.needs).map((problem) => `${shown}: ${problem}`)],
+    pico2Refusals: texts(problems.filter(({ isOfPico2 }) => isOfPico2)),
     isTableFull: problems.some(({ isTableFull }) => isTableFull),
     warnings: [...told(true), ...ramWarningsOf(shown, arenaBytes, board)],
     allocationWarning:

@@ -19,6 +19,7 @@ import {
   type Problem,
   RELEASED,
   refusalOf,
+  UNWAITING_LOAD,
   WAKE_PIN,
   weakPullDown,
 } from "./refusals.ts";
@@ -51,6 +52,8 @@ export interface Run {
 /** As in firmware/sdk/announce.ts and pins.ts. */
 const PLAIN_OUTPUT = 16;
 const MODE_OUTPUT = 2;
+/** The part of this driver drives its input both ways, and so needs no pull-down. */
+const DRIVES_PIN = /\bHcSr04\b/;
 const ALL_CAPABILITIES = 0x00ff_ffff;
 /** The form is not optimized and the cycles are an estimate, so the build leaves a margin. */
 const WATCHDOG_MARGIN = 2;
@@ -71,10 +74,10 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
     const isFinal = frames[0]?.place || bytes === NEAR_BYTES || !isOwn(frames[0]?.name ?? "");
     return isFinal ? frames : locateNear({ functionIndex, at }, bytes + 1);
   };
+  const framesOf = (error: unknown): SourceFrame[] =>
+    wasmFrames(error, facts).flatMap((frame) => locateNear(frame));
   const ownFrame = (error: unknown): SourceFrame | undefined =>
-    wasmFrames(error, facts)
-      .flatMap((frame) => locateNear(frame))
-      .find(({ name, place }) => isOwn(name) && isOwn(place?.file ?? ""));
+    framesOf(error).find(({ name, place }) => isOwn(name) && isOwn(place?.file ?? ""));
   const problems: Run["problems"][number][] = [];
   const stored: StoredNumber[] = [];
   const sampling = { metrics: 0, periodsMs: [] as number[] };
@@ -95,6 +98,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
   const modes = new Map<number, number>();
   const powersDown = usedFeatures(stage.app).some((feature) => /powerDown/i.test(feature));
   const usesDormantMode = usedFeatures(stage.app).includes("powerDown");
+  const sleeps = WebAssembly.Module.imports(stage.app).some(({ name }) => name === "sleep");
   const watched = (name: string, system: AppImports) =>
     function declare(...values: number[]): number {
       const status = (system[name] as (...values: number[]) => number)(...values);
@@ -106,7 +110,12 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
       if (name === "metric" && status >= 0) sampling.metrics += 1;
       if (name === "every" && status >= 0) sampling.periodsMs.push(Number(first) / 1000);
       if (name === "pin_mode" && status >= 0) modes.set(first, second);
-      if (name === "edge_watch" && status >= 0) note(weakPullDown(first, modes.get(first), stage.board));
+      if (
+        name === "edge_watch" &&
+        status >= 0 &&
+        !framesOf(new Error()).some((one) => DRIVES_PIN.test(one.name))
+      )
+        note(weakPullDown(first, modes.get(first)));
       if (name === "pin_claim" && status >= 0) {
         const claimed = [...(claims.get(second) ?? []), first];
         claims.set(second, claimed);
@@ -122,7 +131,7 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
     if (what === PLAIN_OUTPUT) return void declareOutput(value, MODE_OUTPUT, RELEASED, 0);
     if (what === RETAINED) return note(retainedProblem(value, stage.board.name, usesDormantMode));
     watcher.announce(what, value >>> 0);
-    if (what === WAKE_PIN && !powersDown) return;
+    if ((what === WAKE_PIN && !powersDown) || (what === UNWAITING_LOAD && !sleeps)) return;
     if (what !== HEAP_GROWS) note(announcedProblem(what, value >>> 0, stage.board));
     else if (heapEnds.push(value >>> 0) - 1 === tracedAllocation) traced = ownFrame(new Error());
   };

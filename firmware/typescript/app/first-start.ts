@@ -20,7 +20,14 @@
  * other saved values, but not this one, has been in service with an app of 0.7.0 or earlier.
  */
 import * as sdk from "tardigrade/firmware";
-import { canSleep, floatFromBits, hasDutyCycle, hasSettings, runningRelease } from "../library/primitives";
+import {
+  announce,
+  canSleep,
+  floatFromBits,
+  hasDutyCycle,
+  hasSettings,
+  runningRelease,
+} from "../library/primitives";
 import { PACKET_BYTES_MAX, Packet } from "./app-data.ts";
 import { CONTENTS_AT, numberAt, onRequest } from "./requests.ts";
 import { loadValue, SavedValue, wasAnyFound } from "./saved-value.ts";
@@ -35,6 +42,9 @@ export const START = 10;
 const ONLY_NOW = 3;
 const AMOUNT = 11;
 const UNFIT = 12;
+
+/** As in sdk/announce.ts. */
+const USES_LOAD_THAT_CANNOT_WAIT = 25;
 
 const PATIENCE_MS = 30_000;
 /** A spare that is flashed and tried at a bench runs for less than this. */
@@ -86,15 +96,17 @@ export function countUnfit(more: number): void {
 }
 
 export function addWaiter(item: Waiter): void {
-  if (!mayWait()) return;
-  shared ??= new FirstStart();
-  waiters = { item, before: waiters };
+  if (mayWait()) {
+    shared ??= new FirstStart();
+    waiters = { item, before: waiters };
+  } else if (hasSettings()) announce(USES_LOAD_THAT_CANNOT_WAIT, 0);
 }
 
 export function addHeir(item: Heir): void {
-  if (!mayWait()) return;
-  shared ??= new FirstStart();
-  heirs = { item, before: heirs };
+  if (mayWait()) {
+    shared ??= new FirstStart();
+    heirs = { item, before: heirs };
+  } else announce(USES_LOAD_THAT_CANNOT_WAIT, 0);
 }
 
 /** Ends the wait for a person at the board. A gateway that still has settings for it makes it wait again. */
@@ -119,7 +131,7 @@ export function askSoon(): void {
   shared?.askSoon();
 }
 
-/** An app that sleeps by itself would act, and sleep again, before the answer has come. */
+/** An app that sleeps by itself would act, and sleep again, before the answer has come. The build refuses its loads. */
 function mayWait(): boolean {
   return hasSettings() && (!canSleep() || hasDutyCycle());
 }

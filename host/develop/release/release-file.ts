@@ -10,6 +10,7 @@ import { withAnalysis } from "../../../boards/toolchain/inspect/release-analysis
 import { readManifest } from "../../../boards/toolchain/manifest.ts";
 import { boardImage } from "../../../boards/toolchain/release/board-image.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
+import { fitBoards } from "../../../boards/toolchain/release/fit-boards.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import type { ProgramImage } from "../../../boards/toolchain/release/program-image.ts";
@@ -153,11 +154,12 @@ export async function buildRelease(
     return apps;
   };
   const make = async (apps: readonly BuiltApp[]): Promise<Made> => {
-    const file = await makeReleaseOnCores(apps, terms);
+    const { warnings: leftOut, ...fit } = fitBoards(apps, boards);
+    const file = await makeReleaseOnCores(apps, { ...terms, ...fit });
     const imageBytes: Record<string, number> = {};
     for (const [board, { manifest }] of readRelease(file).builds.flatMap(({ parts }) => [...parts]))
       imageBytes[board] = Math.max(imageBytes[board] ?? 0, manifest.baseBytes + manifest.appBytes);
-    return { file, imageBytes, warnings: [...new Set(apps.flatMap(({ warnings }) => warnings))] };
+    return { file, imageBytes, warnings: [...new Set(apps.flatMap(({ warnings }) => warnings)), ...leftOut] };
   };
   // A firmware has the app linked into it already.
   const { file, imageBytes, warnings } = await (firmware

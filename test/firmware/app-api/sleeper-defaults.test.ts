@@ -3,6 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { buildApp } from "../../../boards/toolchain/build.ts";
 import { createSimulation, type Relay } from "../../../host/exports/testing.ts";
 import type { Board } from "../../../host/simulation/tools/site/devices/board.ts";
 import { IS_HUNT } from "../../support/tier.ts";
@@ -24,6 +25,19 @@ export function setup() {
     valve.write(false);
   });
 }`;
+
+test("the build refuses the loads of an app that has settings, and sleeps by itself", async () => {
+  const path = write(
+    `const power = new Sleep(), litres = setting("litres", 40), lamp = new Output(8);
+const valve = new Output(6, { offLevel: "high" });
+const probe = new Output(7, { offLevel: "low" }); // tardi-expect-refusal
+export function setup() { for (const one of [lamp, valve, probe]) one.write(litres.value > 0); power.begin(9); }`,
+    { capabilities: ["pins", "shadow", "storage", "sleep"] },
+  );
+  await expect(buildApp({ path, board: "virtual", isDraft: true })).rejects.toThrow(
+    /^\S*app\.ts:2: [^\n]*Sleep with dutyCycle\(\)[^\n]*\nIf the app/,
+  );
+}, 120_000);
 
 describe.for(IS_HUNT ? ["esp32-c3", "pico"] : ["esp32-c3"])("%s", { timeout: 120_000 }, (name) => {
   const capabilities = ["pins", "shadow", "storage", "telemetry", "commands", "log", "events", "sleep"];

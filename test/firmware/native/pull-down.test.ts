@@ -7,7 +7,7 @@ import { appWriter } from "../../support/boards/written-app.ts";
 const app = appWriter()([
   `import { Edges, every, Input, Output } from "tardigrade/firmware";
   const float = new Input(6), mirror = new Output(2);
-  const driven = new Edges(7), again = new Input(7), echo = new Output(3);
+  const driven = new Edges(7), again = new Input(7), echo = new Output(3); // tardi-expect-refusal
   export function setup(): void {
     every(10, () => { mirror.write(float.read()); });
     driven.onEdge((level) => { echo.write(level && again.read()); });
