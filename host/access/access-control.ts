@@ -11,7 +11,7 @@
  */
 import { TardigradeError } from "../../protocols/error.ts";
 import type { HashedPassword, Secrets } from "../io/seams.ts";
-import { type AccessFile, hasSuspended } from "./access-file.ts";
+import { type AccessFile, customerTagsOf, hasSuspended, uncheckedDevices } from "./access-file.ts";
 import { type Authentication, hasSomebody, type WayIn } from "./authentication.ts";
 import { asDevice, asToken, asUser, credentialsOf, hasExpired, isInForce } from "./credentials.ts";
 import type { KeyedLimiter } from "./keyed-limiter.ts";
@@ -174,8 +174,11 @@ export class AccessControl {
 
   /** The tags to which a user or a token is limited. */
   get limitedTags(): readonly string[] {
-    const { users, tokens } = this.#options.access();
-    return [...new Set([...users, ...tokens].flatMap(({ tags }) => tags ?? []))];
+    return customerTagsOf(this.#options.access());
+  }
+
+  get uncheckedDevices(): readonly string[] {
+    return uncheckedDevices(this.#options.access());
   }
 
   isDevice(id: string): boolean {

@@ -61,6 +61,11 @@ export interface Token extends Shown, Limited, Restorable {
   readonly hash: string;
   readonly createdMs: number;
   readonly expiresMs?: number;
+  /**
+   * A wall screen's token may read only the devices of this dashboard. It also has a tag that no device has, so that a
+   * node which ignores this field shows it nothing.
+   */
+  readonly dashboard?: string;
 }
 
 export interface DeviceCredential extends Shown {
@@ -75,6 +80,8 @@ export interface DeviceCredential extends Shown {
    */
   readonly topics: readonly string[];
   readonly createdMs: number;
+  /** It comes from a backup, and no admin has checked it since. It works, so that the site loses no readings. */
+  readonly isUnchecked?: true;
 }
 
 export interface AccessFile {
@@ -89,8 +96,8 @@ export const LIMITED_LISTS = { users: "limitedUsers", tokens: "limitedTokens" } 
 
 export const SUSPENDED =
   "The restored users and tokens are suspended, because a restore may have brought revoked ones back. On the " +
-  "gateway's machine, check `tardi user list` and `tardi token list`, repeat the changes since the backup, and " +
-  "run `tardi user resume`.";
+  "gateway's machine, check `tardi user list`, `tardi token list` and `tardi device list`, repeat the changes " +
+  "since the backup, and run `tardi user resume`.";
 
 export const EMPTY_ACCESS: AccessFile = { version: 1, users: [], tokens: [], devices: [] };
 
@@ -147,6 +154,12 @@ export function isLimited({ tags }: Limited): boolean {
   return tags !== undefined;
 }
 
+/** Returns the tags to which a user or a token is limited. */
+export function customerTagsOf({ users, tokens }: AccessFile): string[] {
+  const logins = [...users, ...tokens.filter(({ dashboard }) => dashboard === undefined)];
+  return [...new Set(logins.flatMap(({ tags }) => tags ?? []))];
+}
+
 export function isSuspended(login: Restorable): boolean {
   return login.isSuspended !== undefined;
 }
@@ -155,7 +168,20 @@ export function hasSuspended({ users, tokens }: AccessFile): boolean {
   return users.some(isSuspended) || tokens.some(isSuspended);
 }
 
-/** Suspends or resumes all users and tokens. Devices go on, so that a restored site loses no readings. */
+export function uncheckedDevices({ devices }: AccessFile): string[] {
+  return devices.filter(({ isUnchecked }) => isUnchecked).map(({ id }) => id);
+}
+
+/** Marks all device passwords as unchecked, or removes those marks. */
+export function withUnchecked(access: AccessFile, isOn: boolean): AccessFile {
+  const devices = access.devices.map(
+    ({ isUnchecked: _before, ...device }): DeviceCredential =>
+      isOn ? { ...device, isUnchecked: true } : device,
+  );
+  return { ...access, devices };
+}
+
+/** Suspends or resumes all users and tokens. */
 export function withSuspension(access: AccessFile, isOn: boolean): AccessFile {
   const change = <T extends Restorable>({ isSuspended: _before, ...login }: T): T =>
     ({ ...login, ...(isOn && { isSuspended: true }) }) as T;
@@ -262,7 +288,7 @@ export function withNewKey(
   return {
     ...access,
     devices: access.devices.map((known) => {
-      const { password: _old, ...kept } = known;
+      const { password: _old, isUnchecked: _restored, ...kept } = known;
       return known.id === id ? { ...kept, ...key } : known;
     }),
   };

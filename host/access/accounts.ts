@@ -6,6 +6,7 @@ import type { Clock, Secrets } from "../io/seams.ts";
 import {
   type AccessFile,
   type Role,
+  type Token,
   type User,
   without,
   withPassword,
@@ -27,6 +28,8 @@ type Sites = readonly string[] | undefined;
 export interface Limits {
   readonly sites?: Sites;
   readonly tags?: readonly string[] | undefined;
+  /** Only a viewer's token at a gateway can have it. */
+  readonly dashboard?: string | undefined;
 }
 
 export interface AccountStore {
@@ -109,7 +112,7 @@ export class Accounts {
     const id = secrets.id();
     const createdMs = clock.wallMs();
     const expires = days === undefined ? {} : { expiresMs: createdMs + days * DAY_MS };
-    const limit = { ...(await this.#sites(limits)), ...this.#tags(limits) };
+    const limit = { ...(await this.#sites(limits)), ...this.#tags(limits), ...screenLimit(id, role, limits) };
     const token = { id, name, role, hash: secrets.hash(secret), shownTo, createdMs, ...expires, ...limit };
     await store.change("token add", targetOf([id, name, role], limits), (access) => withToken(access, token));
     return { id, token: `tardi_${id}_${secret}`, ...expires };
@@ -147,6 +150,15 @@ export class Accounts {
   }
 }
 
-function targetOf(parts: readonly (string | undefined)[], { sites, tags }: Limits): string {
-  return [...parts, sites, tags && `tags ${tags}`].filter((part) => part !== undefined).join(" ");
+function screenLimit(id: string, role: Role, { dashboard, tags }: Limits): Pick<Token, "dashboard" | "tags"> {
+  if (dashboard === undefined) return {};
+  if (role !== "viewer" || tags !== undefined)
+    throw requestError("A token for a dashboard must have the role viewer, and no tags.");
+  return { dashboard, tags: [`screen-${id}`] };
+}
+
+function targetOf(parts: readonly (string | undefined)[], { sites, tags, dashboard }: Limits): string {
+  return [...parts, sites, tags && `tags ${tags}`, dashboard && `dashboard ${dashboard}`]
+    .filter((part) => part !== undefined)
+    .join(" ");
 }

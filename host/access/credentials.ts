@@ -1,6 +1,6 @@
 /** The file's users, tokens and devices by what they log in with; made once for each version of the file. */
 import { type AccessFile, type DeviceCredential, isSuspended, type Token, type User } from "./access-file.ts";
-import type { Principal } from "./principal.ts";
+import { type Principal, screenTags } from "./principal.ts";
 
 /** The command line may run on a machine whose clock is a little ahead. */
 const CLOCKS_APART_MS = 86_400_000;
@@ -36,7 +36,8 @@ export function asUser({ name, role, password, createdMs, tags }: User): Princip
   };
 }
 
-export function asToken({ id, name, role, tags }: Token): Principal {
+export function asToken({ id, name, role, dashboard, ...limit }: Token): Principal {
+  const tags = dashboard === undefined ? limit.tags : screenTags(dashboard);
   return { kind: "user", name, role, credential: `token ${id}`, ...(tags && { tags }) };
 }
 

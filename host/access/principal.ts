@@ -66,6 +66,19 @@ export function tagsOf(principal: Principal | undefined): readonly string[] | un
   return principal?.kind === "user" ? principal.tags : undefined;
 }
 
+/** No device can have a tag with a colon. */
+const SCREEN = "dashboard:";
+
+/** A wall screen counts as limited to these tags, so whatever knows nothing of screens shows it no device. */
+export function screenTags(dashboard: string): readonly string[] {
+  return [SCREEN + dashboard];
+}
+
+/** Returns the id of the dashboard, if the tags are those of a wall screen. */
+export function dashboardOf(tags: readonly string[] | undefined): string | undefined {
+  return tags?.[0]?.startsWith(SCREEN) ? tags[0].slice(SCREEN.length) : undefined;
+}
+
 /** Returns the address of the responses to a log-in. Two customers' tokens may have the same name. */
 export function recipientOf(name: string, tags: readonly string[] | undefined): string {
   return tags === undefined ? name : `${name} of ${tags.join()}`;

@@ -8,7 +8,7 @@ import { deviceFor, type Visible } from "../model/visible.ts";
 export type EventFilter = (event: GatewayEvent) => GatewayEvent | undefined;
 
 export function limitedEvents(
-  service: Pick<GatewayService, "devices" | "alerts" | "alertFor">,
+  service: Pick<GatewayService, "device" | "devices" | "alerts" | "alertFor">,
   visible: Visible,
   clock: Pick<Clock, "wallMs">,
 ): EventFilter {
@@ -27,7 +27,15 @@ export function limitedEvents(
       }
       case "removed":
         return known.delete(event.device) ? event : undefined;
-      case "readings":
+      case "readings": {
+        if (!has(event.device)) return undefined;
+        // A wall screen can gain a device without a change of that device, as when another one gets a tag.
+        const isNew = visible.dashboard !== undefined && !known.has(event.device);
+        const device = isNew ? service.device(event.device) : undefined;
+        if (device === undefined) return event;
+        known.add(device.id);
+        return { type: "device", offset: event.offset, device: deviceFor(visible, device) };
+      }
       case "event":
       case "log":
       case "error":

@@ -150,7 +150,8 @@ function addDevice(program: Command): void {
   withSite(
     device
       .command("tag <tag> <devices...>")
-      .description("add a tag to devices, so that you can address them together as tag:NAME"),
+      .description("add a tag to devices, so that you can address them together as tag:NAME")
+      .option("--yes", "show a device's history to the tag's log-ins, although another customer has had it"),
   ).action(async (tag, ids, options) => (await commands()).deviceTagCommand(tag, ids, withPassword(options)));
   withSite(
     device.command("at").description("show the firmware and settings that a device had at an earlier time"),

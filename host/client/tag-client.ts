@@ -13,7 +13,7 @@ export async function tagDevices(
   bridge: BridgeClient,
   group: string,
   wanted: readonly string[],
-  options: { readonly isRemoved?: boolean },
+  options: { readonly isRemoved?: boolean; readonly yes?: boolean },
 ): Promise<readonly (DeviceSummary | Registration)[]> {
   const known = await bridge.request("devices");
   const absent = wanted.filter((id) => !known.some((device) => device.id === id));
@@ -23,7 +23,9 @@ export async function tagDevices(
   const done: (DeviceSummary | Registration)[] = [];
   for (const device of wanted)
     done.push(
-      await bridge.request(absent.includes(device) ? "device/prepare" : "device/note", { device, ...change }),
+      await (absent.includes(device)
+        ? bridge.request("device/prepare", { device, ...change })
+        : bridge.request("device/note", { device, ...change, ...(options.yes && { isConfirmed: true }) })),
     );
   return done;
 }

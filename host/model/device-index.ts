@@ -2,6 +2,8 @@
 
 export interface TaggedDevice {
   readonly tags?: readonly string[] | undefined;
+  /** See customers.ts. */
+  readonly openTo?: readonly string[] | undefined;
 }
 
 export interface TaggedDevices<Device extends TaggedDevice = TaggedDevice>

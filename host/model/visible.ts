@@ -3,14 +3,21 @@
  * moment, so nothing here may be kept for later.
  */
 import { TardigradeError } from "../../protocols/error.ts";
+import { openTagsOf } from "./customers.ts";
 import type { TaggedDevices } from "./device-index.ts";
 
 export interface Visible {
   /** The tags of the log-in. They are undefined if it is not limited, and then every check passes. */
   readonly tags: readonly string[] | undefined;
+  /** The caller is a wall screen, and sees the devices of this dashboard. */
+  readonly dashboard?: string;
   has(device: string): boolean;
   /** Returns whether one of the caller's devices has this tag, which need not be a tag of the log-in. */
   hasTag(tag: string): boolean;
+}
+
+export interface ScreenService {
+  visibleOn(dashboard: string): Visible;
 }
 
 export const EVERYTHING: Visible = {
@@ -21,11 +28,12 @@ export const EVERYTHING: Visible = {
 
 export function visibleTo(tags: readonly string[] | undefined, devices: TaggedDevices): Visible {
   if (tags === undefined) return EVERYTHING;
-  const has = (id: string): boolean => devices.get(id)?.tags?.some((tag) => tags.includes(tag)) === true;
+  const has = (id: string): boolean =>
+    openTagsOf(devices.get(id))?.some((tag) => tags.includes(tag)) === true;
   return {
     tags,
     has,
-    hasTag: (tag) => devices.ids(tags).some((id) => devices.get(id)?.tags?.includes(tag)),
+    hasTag: (tag) => devices.ids(tags).some((id) => has(id) && devices.get(id)?.tags?.includes(tag)),
   };
 }
 
@@ -33,7 +41,7 @@ export function visibleTo(tags: readonly string[] | undefined, devices: TaggedDe
 export function visibleIds(devices: TaggedDevices, visible: Visible, tag?: string): readonly string[] {
   if (visible.tags === undefined) return devices.ids(tag === undefined ? undefined : [tag]);
   // The index only finds candidates. Who may see a device is decided by its present tags.
-  const ids = devices.ids(visible.tags).filter(visible.has);
+  const ids = devices.ids(visible.dashboard === undefined ? visible.tags : undefined).filter(visible.has);
   return tag === undefined ? ids : ids.filter((id) => devices.get(id)?.tags?.includes(tag));
 }
 

@@ -45,12 +45,12 @@ export function accountService(parts: AccountServiceParts): AccountService {
           createdMs,
           shownTo,
         })),
-        tokens: tokens.map(({ id, name, role, sites, tags, createdMs, expiresMs, shownTo }) => ({
+        tokens: tokens.map(({ id, name, role, sites, tags, dashboard, createdMs, expiresMs, shownTo }) => ({
           id,
           name,
           role,
           sites,
-          tags,
+          ...(dashboard === undefined ? { tags } : { dashboard }),
           createdMs,
           expiresMs,
           shownTo,

@@ -199,7 +199,7 @@ export function addFleetAccountRoutes(
   identity: Identity,
 ): void {
   const rows = ACCOUNT_ROWS.map((one) => {
-    const { tags: _tags, ...others } = one.body?.properties ?? {};
+    const { tags: _tags, dashboard: _dashboard, ...others } = one.body?.properties ?? {};
     return { ...one, ...(one.body && { body: fields({ ...others, ...schemas.SiteLimit.properties }) }) };
   });
   addRows(app, rows, async () => service, identity);

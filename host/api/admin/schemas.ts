@@ -30,7 +30,15 @@ const tags = Type.Optional(
   }),
 );
 
-/** A fleet server takes this field in the place of `tags`. */
+const dashboard = Type.Optional(
+  Type.String({
+    pattern: "^([a-z0-9-]{1,40}|\\*)$",
+    description:
+      "For a wall screen: allows only the devices of the dashboard with this id; * is the one that opens first",
+  }),
+);
+
+/** A fleet server takes this field in the place of `tags` and `dashboard`. */
 export const SiteLimit = fields({
   sites: Type.Optional(
     Type.Array(text("Name of a site", 31), {
@@ -52,6 +60,7 @@ export const NewToken = fields({
   name: text("The program that uses the token, such as grafana"),
   role: Role,
   tags,
+  dashboard,
   days: Type.Optional(
     Type.Integer({ minimum: 1, maximum: 3650, description: "Days until it expires (default: never)" }),
   ),
@@ -75,6 +84,7 @@ export const Access = Type.Object({
       role: Role,
       sites,
       tags,
+      dashboard,
       createdMs,
       shownTo,
       expiresMs: Type.Optional(TimeMs("When it expires")),

@@ -1,8 +1,10 @@
 /** `tardi device`: what people say of a device. */
 
+import { requestError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { ifExpected } from "../../client/registration-client.ts";
 import { tagDevices } from "../../client/tag-client.ts";
+import { questionIn } from "../../model/settings-question.ts";
 import { tagOf } from "../../model/tags.ts";
 import { labelOfValue } from "../../model/wording/labels.ts";
 import { inheritedText } from "../../model/wording/replacements.ts";
@@ -88,17 +90,29 @@ export async function deviceReplacedCommand(
 export async function deviceTagCommand(
   tag: string,
   ids: readonly string[],
-  options: SiteOptions & { readonly isRemoved?: boolean },
+  options: SiteOptions & { readonly isRemoved?: boolean; readonly yes?: boolean },
 ): Promise<void> {
   const group = tagOf(tag);
   const wanted = [...new Set(ids)].map(checkDeviceId);
-  const noted = await withBridge(options, (bridge) => tagDevices(bridge, group, wanted, options));
+  const noted = await withBridge(options, (bridge) => tagDevices(bridge, group, wanted, options)).catch(
+    (error: unknown) => {
+      const question = questionIn(error);
+      throw question === undefined
+        ? error
+        : requestError(`${question}\nIt has not got the tag. To confirm, add --yes.`);
+    },
+  );
   if (options.json) return printJson(noted);
   const who = noted.length === 1 ? `${wanted[0]} is` : `${noted.length} devices are`;
   print(`${who} ${options.isRemoved ? "no longer in" : "in"} tag:${group}.`);
   const absent = noted.flatMap((one) => ("device" in one ? one.device : []));
   if (absent.length > 0 && !options.isRemoved)
     print(`The tag waits for the first connection of ${absent.join(", ")}.`);
+  const closed = noted.flatMap((one) => ("id" in one && one.closedTags?.includes(group) ? one.id : []));
+  if (closed.length > 0)
+    print(
+      `A log-in for this tag will not see ${closed.join(", ")}, whose history is another customer's. To show it, add --yes.`,
+    );
 }
 
 export async function registrationsCommand(options: SiteOptions): Promise<void> {

@@ -53,7 +53,10 @@ const REJECTING: Methods = {
   correct: [0, named("device", "metric", "kind", "at", "until", "value", "by", "comment")],
   decideEnrolment: [0, named("device", "standing", "key")],
   forecast: [0, named("device", "metric", "above", "below")],
-  note: [1, named("label", "tags", "addTags", "removeTags", "place", "valueLabels", "isOutOfService")],
+  note: [
+    1,
+    named("label", "tags", "addTags", "removeTags", "place", "valueLabels", "isOutOfService", "isConfirmed"),
+  ],
   overrideOutputs: [2, named("forSeconds", "by")],
   previewRule: [
     0,

@@ -134,9 +134,18 @@ async function start(
     await projection.idle();
     takeSessions();
   };
-  const { version, machine, historyCheck } = options;
+  const { version, machine, historyCheck, customerTags } = options;
   const sitePresence = new SitePresence(clock, (device) => features.tell("presenceElsewhere", device));
-  const queries = new Queries({ ...parts, site, clock, version, machine, historyCheck, sitePresence });
+  const queries = new Queries({
+    ...parts,
+    site,
+    clock,
+    version,
+    machine,
+    historyCheck,
+    sitePresence,
+    customerTags,
+  });
   const neighbours = new Neighbours(options);
   disposers.push(() => neighbours.close());
   const operations = new Dispatcher({

@@ -113,6 +113,8 @@ export interface GatewayOptions {
   readonly audit?: Pick<Audit, "add">;
   /** The broker may not tell admins from operators, so requests that need an admin are refused over MQTT. */
   readonly refusesAdminRequests?: boolean;
+  /** Returns the tags to which a log-in is or was limited. */
+  readonly customerTags?: () => readonly string[];
   /** Returns the latest measurements of the machine's resources, without waiting. */
   readonly machine?: () => MachineResources;
   readonly meter: Meter;

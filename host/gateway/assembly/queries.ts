@@ -7,6 +7,7 @@ import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { finish, mapInSteps, STEP_ITEMS, type Steps } from "../../core/steps.ts";
 import type { Clock } from "../../io/seams.ts";
+import { openToAfter } from "../../model/customers.ts";
 import { knownDevice } from "../../model/known-device.ts";
 import { type HistoryCheck, LongReads } from "../../model/long-reads.ts";
 import { storedNameOf } from "../../model/metric-names.ts";
@@ -53,6 +54,7 @@ export interface QueriesParts extends Parts {
   readonly sitePresence: SitePresence;
   readonly machine: (() => MachineResources) | undefined;
   readonly historyCheck: HistoryCheck | undefined;
+  readonly customerTags: (() => readonly string[]) | undefined;
 }
 
 type OwnMethod = keyof DeviceService | "info" | "health" | "events";
@@ -310,12 +312,16 @@ export class Queries {
   }
 
   async #note(id: string, notes: DeviceNotes): Promise<DeviceSummary> {
-    const { label, place, isOutOfService } = notes;
+    const { label, place, isOutOfService, isConfirmed } = notes;
     const device = knownDevice(this.answers, id);
     const before = { ...this.#parts.projection.rows.get(id), ...this.#pendingEdits.get(id) };
     const tags = changedTags(before.tags, notes);
     const valueLabels = notes.valueLabels && changedLabels(before.valueLabels, notes.valueLabels, device);
-    const lists = { ...(tags && { tags }), ...(valueLabels && { valueLabels }) };
+    const added = notes.addTags?.map(tagOf) ?? [];
+    const openTo =
+      tags &&
+      openToAfter(before, { device: id, tags, added, isConfirmed }, this.#parts.customerTags?.() ?? []);
+    const lists = { ...(tags && { tags }), ...(openTo && { openTo }), ...(valueLabels && { valueLabels }) };
     const pending = { ...this.#pendingEdits.get(id), ...lists };
     this.#pendingEdits.set(id, pending);
     try {

@@ -4,14 +4,14 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { limitError } from "../../access/principal.ts";
+import { dashboardOf, limitError } from "../../access/principal.ts";
 import type { Clock, Random } from "../../io/seams.ts";
 import { DeviceIndex, type TaggedDevices } from "../../model/device-index.ts";
 import { mayHaveTwoNames, storedNameOf } from "../../model/metric-names.ts";
 import type { Callable, Origin } from "../../model/operations/call.ts";
 import type { GroupOutcome } from "../../model/service/groups.ts";
 import type { GatewayService } from "../../model/service/service.ts";
-import { requireVisible, type Visible, visibleTo } from "../../model/visible.ts";
+import { requireVisible, type ScreenService, type Visible, visibleTo } from "../../model/visible.ts";
 import type { OwnershipGate } from "../data/storing/ownership-gate.ts";
 import { ASKED_MAX, type Neighbours, newId, WAY_MS } from "./neighbours.ts";
 
@@ -66,7 +66,13 @@ export class Dispatcher {
   }
 
   visibleTo(tags: Caller["tags"]): Visible {
-    return visibleTo(tags, this.#parts.devices ?? new DeviceIndex());
+    const { devices = new DeviceIndex(), serviceOf } = this.#parts;
+    const dashboard = dashboardOf(tags);
+    if (dashboard === undefined) return visibleTo(tags, devices);
+    return (
+      (serviceOf?.("dashboards") as ScreenService | undefined)?.visibleOn(dashboard) ??
+      visibleTo(tags, devices)
+    );
   }
 
   /** Carries out the operation on this node. Returns its output or a promise of it, or throws its error. */

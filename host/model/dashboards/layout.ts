@@ -28,6 +28,16 @@ export function problemsOf({ tiles = [], sections = [] }: Layout): Problem[] {
   return problems;
 }
 
+/** In the place of an id, it stands for the first dashboard with contents, or else the automatic one. */
+export const FIRST_DASHBOARD = "*";
+
+export function findDashboard<One extends Layout>(all: readonly One[], id: string): One | undefined {
+  // A dashboard that somebody has only begun must not blank a wall screen.
+  const hasContents = ({ tiles = [], sections = [] }: Layout): boolean =>
+    tiles.length > 0 || sections.some(({ cards }) => cards.length > 0);
+  return all.find((one) => (id === FIRST_DASHBOARD ? hasContents(one) : one.id === id));
+}
+
 /** Returns a dashboard as tardigrade.yaml has it. An empty list and a missing one give the same result. */
 export function declaredForm({ id, title, tiles = [], sections = [] }: Layout): Layout {
   return sections.length === 0

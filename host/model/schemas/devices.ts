@@ -32,6 +32,12 @@ export const DevicePatch = Type.Object(
     tags: Type.Optional(tags("Replaces all tags of the device, such as greenhouse-2")),
     addTags: Type.Optional(tags("Tags to add")),
     removeTags: Type.Optional(tags("Tags to remove")),
+    isConfirmed: Type.Optional(
+      Type.Boolean({
+        description:
+          "Show the device and its whole history to the added tags' log-ins, although another customer has had it",
+      }),
+    ),
     valueLabels: Type.Optional(
       Type.Record(Type.String(), Type.String({ maxLength: VALUE_LABEL_CHARS_MAX }), {
         description:
@@ -276,6 +282,11 @@ export const Device = Type.Object(
     stopped: Type.Optional(Type.String({ description: "Error code that explains why the app is stopped" })),
     label: Type.Optional(Type.String({ description: "Display name of the device" })),
     tags: Type.Optional(Type.Array(Type.String(), { description: "Tags that users gave the device" })),
+    closedTags: Type.Optional(
+      Type.Array(Type.String(), {
+        description: "Its tags whose log-ins do not see it, because another customer has had it",
+      }),
+    ),
     place: Type.Optional(Type.String({ description: "Where the device is installed, as entered by a user" })),
     isOutOfService: Type.Optional(
       Type.Boolean({

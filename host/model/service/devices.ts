@@ -96,6 +96,8 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   /** The tags and the place that users have given the device. */
   readonly tags?: readonly string[];
   readonly place?: string;
+  /** Log-ins that are limited to these of its tags do not see it, because another customer has had it. */
+  readonly closedTags?: readonly string[];
   readonly isOutOfService?: boolean;
   /** The board's resource use. It is absent until the board has reported it. */
   readonly resources?: DeviceResources;
@@ -126,6 +128,11 @@ export interface DeviceNotes {
   /** Tags to add to the existing ones. */
   readonly addTags?: readonly string[];
   readonly removeTags?: readonly string[];
+  /**
+   * Whether the log-ins of the new tags may see a device that another customer has had. With false, a change that adds
+   * such a tag is refused. By default the tag is added, but stays closed.
+   */
+  readonly isConfirmed?: boolean;
   /** Labels for metrics, states and events, by their names. An empty string restores the declared label. */
   readonly valueLabels?: Readonly<Record<string, string>>;
   readonly place?: string;

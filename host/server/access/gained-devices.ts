@@ -4,6 +4,7 @@
  */
 import { topicMatches } from "../../../protocols/topic-filter.ts";
 import type { Router } from "../../broker/router.ts";
+import { openTagsOf } from "../../model/customers.ts";
 import type { TaggedDevices } from "../../model/device-index.ts";
 import { deviceFilters } from "./limited-topics.ts";
 
@@ -12,7 +13,8 @@ export function gainedDevices(router: Router, site: string, tagged: () => Tagged
   const known = new Map<string, readonly string[] | undefined>();
   return () => {
     const changed: { id: string; gained: readonly string[]; before: readonly string[] }[] = [];
-    for (const [id, { tags }] of tagged()) {
+    for (const [id, device] of tagged()) {
+      const tags = openTagsOf(device);
       const before = known.get(id);
       if (before === tags) continue;
       known.set(id, tags);

@@ -4,6 +4,7 @@
  * or the tag that the topic names, or about no device.
  */
 import { topicMatches } from "../../../protocols/topic-filter.ts";
+import { openTagsOf } from "../../model/customers.ts";
 import type { TaggedDevices } from "../../model/device-index.ts";
 
 const DEVICE = "{device}";
@@ -38,7 +39,7 @@ export function limitedTopics(site: string, tagged: () => TaggedDevices): Audien
     // No topic matches two rows.
     const row = rows.find(({ filter }) => topicMatches(filter, topic));
     if (row === undefined) return NOBODY;
-    if (row.deviceAt >= 0) return tagged().get(topic.split("/")[row.deviceAt] ?? "")?.tags ?? NOBODY;
+    if (row.deviceAt >= 0) return openTagsOf(tagged().get(topic.split("/")[row.deviceAt] ?? "")) ?? NOBODY;
     return row.tagAt < 0 ? undefined : [topic.split("/")[row.tagAt] ?? ""];
   };
 }

@@ -110,14 +110,14 @@ describe("the view", () => {
     expect(kept).toEqual([{ id: location.hash.replace("#/?id=", ""), title: "Yard", tiles: [], version: 0 }]);
   });
 
-  test("creates a link for a wall screen, with a viewer's token", async () => {
+  test("creates a link for a wall screen, with a token for that dashboard", async () => {
     serve({ "POST api/tokens": { secret: "s3" } });
     await view({ tiles: [{ kind: "value", device: "a", name: "t" }] });
     await click("Wall screen");
     await fill({ Name: "wall" });
     await click("Create a link");
     has("{http://gateway.test/#/wall?id=d&token=s3} [Close]");
-    expect(writes()).toEqual([["POST api/tokens", { name: "wall", role: "viewer" }]]);
+    expect(writes()).toEqual([["POST api/tokens", { name: "wall", role: "viewer", dashboard: "d" }]]);
     await click("Close");
     lacks("stays logged in");
   });

@@ -57,6 +57,8 @@ export interface DeviceEdit {
   /** An empty label restores the device's own. */
   readonly label?: string;
   readonly tags?: readonly string[];
+  /** It comes only with `tags`. */
+  readonly openTo?: readonly string[];
   readonly place?: string;
   readonly isOutOfService?: boolean;
   readonly valueLabels?: Readonly<Record<string, string>>;

@@ -91,6 +91,8 @@ export interface DeviceRow extends Lives, UnitChanges {
   /** The tags and the place that a user has given it. */
   tags?: readonly string[];
   place?: string;
+  /** The only tags through which a limited log-in sees it (model/customers.ts). It has the stamp of the tags. */
+  openTo?: readonly string[];
   /** A user has said that it is idle on purpose. */
   isOutOfService?: boolean;
   /** The labels that users have given to metrics, states and events, by their names. */
@@ -481,7 +483,10 @@ export function applyEdit(row: DeviceRow, edit: DeviceEdit, isNews: (kind: Stamp
     if (label !== undefined) row.givenLabel = label;
     if (isRemoved !== undefined) row.isRemoved = isRemoved;
   }
-  if (tags !== undefined && isNews("tags")) row.tags = tags;
+  if (tags !== undefined && isNews("tags")) {
+    row.tags = tags;
+    if (edit.openTo !== undefined) row.openTo = edit.openTo;
+  }
   if (place !== undefined && isNews("place")) row.place = place;
   if (isOutOfService !== undefined && isNews("isOutOfService")) row.isOutOfService = isOutOfService;
   if (valueLabels !== undefined && isNews("valueLabels")) row.valueLabels = valueLabels;

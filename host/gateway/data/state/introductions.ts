@@ -123,5 +123,6 @@ export function takeNotes(row: DeviceRow, json: string): boolean {
     Object.assign(row, { [kind]: told[kind] });
     row.stamps = { ...row.stamps, [kind]: told.stamps?.[kind] ?? "" };
   }
+  if (news.includes("tags") && told.openTo !== undefined) row.openTo = told.openTo;
   return news.length > 0;
 }

@@ -45,7 +45,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
   doubts: ["doubts"],
   absences: ["absences"],
   lapses: ["lapses"],
-  tags: ["tags"],
+  tags: ["tags", "openTo"],
   place: ["place"],
   valueLabels: ["valueLabels"],
   isOutOfService: ["isOutOfService"],

@@ -49,6 +49,7 @@ export function summaryOf(
     ...(row.chipId ? { chipId: row.chipId } : {}),
     ...labelOf(row),
     ...(row.tags?.length ? { tags: row.tags } : {}),
+    ...closedTagsOf(row),
     ...(row.place ? { place: row.place } : {}),
     ...(row.isOutOfService && { isOutOfService: true }),
     ...(row.resources ? { resources: row.resources } : {}),
@@ -59,6 +60,11 @@ export function summaryOf(
 }
 
 /** Returns the name that a user has given, or else the device's own, unless the id spells exactly that. */
+function closedTagsOf({ tags = [], openTo }: DeviceRow): Pick<DeviceSummary, "closedTags"> {
+  const closedTags = openTo && tags.filter((tag) => !openTo.includes(tag));
+  return closedTags?.length ? { closedTags } : {};
+}
+
 export function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: string } {
   if (givenLabel) return { label: givenLabel };
   return label && !id.endsWith(label) ? { label } : {};

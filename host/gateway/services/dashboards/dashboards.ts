@@ -6,17 +6,34 @@ import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import { ON_EVENTS } from "../../../io/every.ts";
 import { problemsOf } from "../../../model/dashboards/layout.ts";
 import type { Dashboard, DashboardEdit, DashboardService } from "../../../model/dashboards/schemas.ts";
+import type { ScreenService } from "../../../model/visible.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
 import { SmallRecords } from "../../feature-api/small-records.ts";
+import { Screens } from "./screens.ts";
 
 /** The name of the folder, and the key of the one record that has all dashboards. */
 const NAME = "dashboards";
 const COPY_EVERY_MS = 60_000;
 
-export function openDashboards(shared: Store | undefined): Serving<DashboardService> {
+export function openDashboards(shared: Store | undefined): Serving<DashboardService & ScreenService> {
   return (host) => {
     const record = new SmallRecords(NAME, host, shared);
-    const service = new Dashboards(record);
+    const screens = new Screens(host);
+    const read = async (): Promise<string | undefined> => {
+      const text = await record.read();
+      screens.take(text);
+      return text;
+    };
+    const dashboards = new Dashboards({
+      read,
+      change: (edit) => record.change(edit).then(async () => void (await read())),
+    });
+    const service = Object.assign(dashboards, { visibleOn: (id: string) => screens.visibleOn(id) });
+    // A screen that reconnects asks for its devices first. A failure shows when somebody lists the dashboards.
+    record
+      .readFolder()
+      .then((text) => screens.take(text))
+      .catch(ignoring(OUTAGES, DISK_FAILURES));
     let dueMs = 0;
     return {
       name: NAME,

@@ -1,6 +1,7 @@
 /** Saved dashboards: pages of cards and tiles that all users of a site share. */
 
 import { Type } from "typebox";
+import { findDashboard } from "../../../model/dashboards/layout.ts";
 import {
   Dashboard,
   DashboardEdit,
@@ -25,7 +26,7 @@ export const dashboards = declareFeature({
       mqtt: { verb: "dashboards" },
       http: { method: "GET", path: "/api/dashboards", id: "listDashboards" },
       handle: async (_input, { service, visible }) => ({
-        dashboards: (await service.list()).filter((one) => isVisible(one, visible)),
+        dashboards: visibleAmong(await service.list(), visible),
       }),
     }),
     operation({
@@ -49,6 +50,12 @@ export const dashboards = declareFeature({
   ] as const,
   start: async ({ store }) => (await import("./dashboards.ts")).openDashboards(store),
 });
+
+function visibleAmong(all: readonly Dashboard[], visible: Visible): Dashboard[] {
+  if (visible.dashboard === undefined) return all.filter((one) => isVisible(one, visible));
+  const shown = findDashboard(all, visible.dashboard);
+  return shown ? [shown] : [];
+}
 
 /** A limited caller gets a dashboard only if every device and tag in it is theirs, because its titles may name them. */
 function isVisible({ sections = [], tiles }: Dashboard, visible: Visible): boolean {

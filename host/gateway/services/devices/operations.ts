@@ -82,7 +82,7 @@ export const OPERATIONS = [
       body: { minProperties: 1, description: "Fields that are absent are not changed." },
     },
     handle: async ({ device, ...notes }, { service, visible }) =>
-      deviceFor(visible, await service.note(device, allowedNotes(notes, visible))),
+      deviceFor(visible, await service.note(device, { isConfirmed: false, ...allowedNotes(notes, visible) })),
   }),
   operation({
     summary: "Changes a device's label",

@@ -1,6 +1,7 @@
 /** A dashboard as people look at it: what is wrong, its sections of cards, and then its tiles. */
 
 import { useContext, useState } from "preact/hooks";
+import { FIRST_DASHBOARD, findDashboard } from "../../../model/dashboards/layout.ts";
 import type { Card, Dashboard } from "../../../model/dashboards/schemas.ts";
 import { useAnswer } from "../../answer.ts";
 import { Pending } from "../../components/loading.tsx";
@@ -25,15 +26,10 @@ export function useDashboards() {
   const id = useRoute().params.get("id");
   const directory = new Directory(useStore().model.devices);
   const all = answer?.dashboards;
-  // A dashboard that somebody has only begun must not blank a wall screen.
-  const saved = all?.find((one) => (id === null ? hasContents(one) : one.id === id));
+  const saved = findDashboard(all ?? [], id ?? FIRST_DASHBOARD);
   const isAutomatic = all !== undefined && saved === undefined && id === null;
   const shown = isAutomatic ? automaticDashboard(directory) : saved;
   return { all, shown, isAutomatic, directory, failure, reload };
-}
-
-function hasContents({ tiles, sections = [] }: Dashboard): boolean {
-  return tiles.length > 0 || sections.some(({ cards }) => cards.length > 0);
 }
 
 interface BoardProps {

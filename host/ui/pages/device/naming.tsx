@@ -5,6 +5,7 @@ import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
 import { submitTo, useAction } from "../../action.ts";
 import { Choice, Failure, Input } from "../../components/fields.tsx";
+import { changeSettings } from "../../forms/change-settings.ts";
 import { Edit } from "../../forms/edit.ts";
 import { useRefusal } from "../../refusal.ts";
 import { ask, store } from "../../store.ts";
@@ -32,7 +33,9 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
     const { tags: typedTags, ...texts } = typed;
     const words = typedTags?.split(/[,;]/).filter((word) => word.trim() !== "");
     const body = words === undefined ? texts : { ...texts, tags: words };
-    store.model.devices.set(id, await ask<DeviceSummary>(`api/devices/${id}`, { method: "PATCH", body }));
+    const saved = await changeSettings<DeviceSummary>(`api/devices/${id}`, "PATCH", body);
+    if (saved === undefined) return;
+    store.model.devices.set(id, saved);
     store.changed();
     setTyped({});
     setEdit(undefined);
@@ -60,6 +63,13 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
             Save
           </button>
         </form>
+      )}
+      {!store.isLimited && device.closedTags && (
+        <p class="quiet">
+          This device has been another customer's, so log-ins that are limited to{" "}
+          {device.closedTags.join(" or ")} do not see it. To show them its whole history, run{" "}
+          <code>tardi device tag TAG {id} --yes</code>.
+        </p>
       )}
       <ValueLabel device={device} isDisabled={refusal !== undefined} />
       <Service device={device} isDisabled={refusal !== undefined} />

@@ -48,11 +48,11 @@ function FirstAdmin() {
 function Lists() {
   const { answer, failure, reload } = useAnswer<AccessList>("api/access");
   if (answer === undefined) return <Failure text={failure} />;
-  const tokens = answer.tokens.map(({ id, name, role, sites, tags, expiresMs, shownTo }) => ({
+  const tokens = answer.tokens.map(({ id, name, role, sites, tags, dashboard, expiresMs, shownTo }) => ({
     shownTo,
     id,
     name,
-    about: `${rightsText(role, sites, tags)} · ${id} · ${expiryText(expiresMs)}`,
+    about: `${dashboard ? `${role} of the dashboard ${dashboard}` : rightsText(role, sites, tags)} · ${id} · ${expiryText(expiresMs)}`,
   }));
   const devices = answer.devices.map(({ id, topics, shownTo }) => ({
     shownTo,

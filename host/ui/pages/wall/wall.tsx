@@ -1,5 +1,5 @@
 /** A dashboard for a screen that nobody attends. It has no controls, and says when its data is stale. */
-import { useEffect, useReducer } from "preact/hooks";
+import { useEffect, useReducer, useRef } from "preact/hooks";
 import { every, monotonicMs, nowMs } from "../../clock.ts";
 import { Failure } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
@@ -25,14 +25,28 @@ export function Wall({ open }: { readonly open: () => Promise<void> }) {
     if (connection === "login" && !hasToken) return <Login open={open} />;
     if (ageMs === undefined)
       return <Empty title="There is no data yet">This screen is waiting for the server.</Empty>;
-    return <Screen ageMs={ageMs} isStale={connection === "lost" || connection === "login"} />;
+    return <Screen open={open} ageMs={ageMs} isStale={connection === "lost" || connection === "login"} />;
   };
   return <main class="wall">{content()}</main>;
 }
 
-function Screen({ ageMs, isStale }: { readonly ageMs: number; readonly isStale: boolean }) {
+interface ScreenProps {
+  readonly open: () => Promise<void>;
+  readonly ageMs: number;
+  readonly isStale: boolean;
+}
+
+function Screen({ open, ageMs, isStale }: ScreenProps) {
   const { all, shown, isAutomatic, directory, failure } = useDashboards();
-  const alerts = openAlerts(useStore().model.alerts).length;
+  const { model, isLimited } = useStore();
+  const alerts = openAlerts(model.alerts).length;
+  // The screen's token has the devices of its dashboard, so an edit may give it others.
+  const edition = shown && `${shown.id} ${shown.version}`;
+  const loaded = useRef(edition);
+  useEffect(() => {
+    if (isLimited && loaded.current !== undefined) void open();
+    loaded.current = edition ?? loaded.current;
+  }, [edition]);
   return (
     <>
       {isStale && (
