@@ -10,11 +10,13 @@ import {
   SUSPENDED,
   type Token,
   type User,
+  uncheckedDevices,
 } from "../../access/access-file.ts";
 import { type Accounts, ALL_SITES, type CredentialKind, type Limits } from "../../access/accounts.ts";
 import type { WayIn } from "../../access/authentication.ts";
 import { secretsKnownTo } from "../../access/known-secrets.ts";
 import { loginName } from "../../access/password.ts";
+import { screenTags } from "../../access/principal.ts";
 import { systemClock } from "../../io/clock.ts";
 import { Credentials } from "../../server/access/credentials.ts";
 import { nextStep } from "../../terminal/next-step.ts";
@@ -159,7 +161,8 @@ function showSecret(
 
 export async function userResume(options: AccessOptions): Promise<void> {
   // A new file without anybody in it would turn authentication on.
-  if (hasSuspended(credentials(options).read())) await credentials(options).resume();
+  const access = credentials(options).read();
+  if (hasSuspended(access) || uncheckedDevices(access).length > 0) await credentials(options).resume();
   const { users, tokens } = credentials(options).describe();
   if (options.json) printJson({ users, tokens });
   else print(`${counted(users, "user")} and ${counted(tokens, "token")} can log in.`);
@@ -262,7 +265,7 @@ export function list(what: CredentialKind, options: AccountOptions): void {
         id: token.id,
         name: token.name,
         role: token.role,
-        ...limit(token),
+        ...limit(token.dashboard === undefined ? token : { tags: screenTags(token.dashboard) }),
         ...state(token),
         created: since(token.createdMs),
         expires: left(token.expiresMs),

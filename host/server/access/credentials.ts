@@ -15,6 +15,7 @@ import {
   withDevice,
   withNewKey,
   withSuspension,
+  withUnchecked,
 } from "../../access/access-file.ts";
 import { type AccountStore, Accounts } from "../../access/accounts.ts";
 import { hasSomebody, WAYS_IN, type WayIn } from "../../access/authentication.ts";
@@ -27,6 +28,7 @@ import { replacePrivateFile } from "../../io/durable-files.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { counted } from "../../terminal/output.ts";
 import { LOCAL_TOKEN, readLocalToken } from "../data/local-token.ts";
+import { noteFormerAccess } from "./former-access.ts";
 import { auditCommand, personHere } from "./local-actor.ts";
 
 /** The errors that are audited. If the disk has failed, the audit log cannot be written either. */
@@ -102,9 +104,9 @@ export class Credentials {
     return password;
   }
 
-  /** Lets the users and tokens that a restore has suspended log in again. */
+  /** Lets the users and tokens that a restore has suspended log in again, and counts its devices as checked. */
   resume(): Promise<void> {
-    return this.#change("user resume", "", (access) => withSuspension(access, false));
+    return this.#change("user resume", "", (access) => withUnchecked(withSuspension(access, false), false));
   }
 
   /** Lets everybody on this machine in. Throws REQUEST_INVALID while any credential exists. */
@@ -136,14 +138,16 @@ export class Credentials {
     const record = (outcome?: string): Promise<void> | undefined =>
       this.#onAuditFailure && auditCommand(data, action, target, outcome).catch(this.#onAuditFailure);
     try {
-      const { access, noted } = await changeText(path, async (text) => {
-        const changed = edit(text === undefined ? EMPTY_ACCESS : parseAccess(text, path));
+      const { before, access, noted } = await changeText(path, async (text) => {
+        const found = text === undefined ? EMPTY_ACCESS : parseAccess(text, path);
+        const changed = edit(found);
         // This is read before the write, because the previous file decides where nothing is noted yet.
         return {
           text: serializeAccess(changed),
-          result: { access: changed, noted: readAuthentication(data) },
+          result: { before: found, access: changed, noted: readAuthentication(data) },
         };
       });
+      await noteFormerAccess(data, before, access);
       const asking = WAYS_IN.filter((way) => hasSomebody(access, way)).map((way) => [way, "required"]);
       if (asking.length > 0)
         await noteAuthentication(data, { ...noted, ...Object.fromEntries(asking) }).catch(ignoring());

@@ -1,13 +1,19 @@
 /**
  * A backup has the credentials of its own time, including those that were revoked since. So a restore
- * suspends all users and tokens. Devices go on, and for their sake a current copy of access.json lies beside
- * the scheduled backups. That copy cannot vouch for users, because nothing shows that it was current to
- * the end.
+ * suspends all users and tokens. Devices go on, except those that are known to be revoked: a current copy of
+ * access.json lies beside the scheduled backups, and former-access.ts serves the others. Neither can vouch for
+ * a log-in, because nothing shows that it was current to the end.
  */
 import { copyFileSync, existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { parseAccess, serializeAccess, withSuspension } from "../../access/access-file.ts";
+import {
+  type DeviceCredential,
+  parseAccess,
+  serializeAccess,
+  withSuspension,
+  withUnchecked,
+} from "../../access/access-file.ts";
 import { accessPath } from "../../config/access-files.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { replacePrivateFile } from "../../io/durable-files.ts";
@@ -38,19 +44,32 @@ export async function takeNewerCredentials(data: string, backup: string): Promis
   return true;
 }
 
-/**
- * Suspends the users and tokens of a restored folder. Returns whether it had tokens of local commands.
- * Those are dropped, because only the old machine has their secrets. Throws ACCESS_INVALID.
- */
-export async function suspendLogins(data: string): Promise<boolean> {
+export interface Dropped {
+  /** Only the old machine has the secrets of its local commands. */
+  readonly hadLocalToken: boolean;
+  /** The ids of the devices whose passwords were withdrawn after the backup. */
+  readonly withdrawn: readonly string[];
+}
+
+export const NOTHING_DROPPED: Dropped = { hadLocalToken: false, withdrawn: [] };
+
+/** Suspends the users and tokens of a restored folder, and marks its devices as unchecked. Throws ACCESS_INVALID. */
+export async function suspendLogins(
+  data: string,
+  isWithdrawn: (device: DeviceCredential) => boolean,
+): Promise<Dropped> {
   const path = accessPath(data);
-  if (!existsSync(path)) return false;
+  if (!existsSync(path)) return NOTHING_DROPPED;
   return changeText(path, async (text = "") => {
     const access = parseAccess(text, path);
     const tokens = access.tokens.filter(({ name }) => name !== LOCAL_TOKEN);
+    const devices = access.devices.filter((device) => !isWithdrawn(device));
     return {
-      text: serializeAccess(withSuspension({ ...access, tokens }, true)),
-      result: tokens.length < access.tokens.length,
+      text: serializeAccess(withUnchecked(withSuspension({ ...access, tokens, devices }, true), true)),
+      result: {
+        hadLocalToken: tokens.length < access.tokens.length,
+        withdrawn: access.devices.filter(isWithdrawn).map(({ id }) => id),
+      },
     };
   });
 }

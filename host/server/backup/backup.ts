@@ -5,7 +5,7 @@
 
 import { createReadStream, existsSync } from "node:fs";
 import { mkdtemp, open, readdir, rm, stat } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { create, list, ReadEntry } from "tar";
@@ -15,6 +15,7 @@ import { MEMBER_FOLDER } from "../../config/membership-file.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath } from "../../io/durable-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
+import { restrictOnWindows } from "../../io/machine/windows-acl.ts";
 import {
   ALERTS_RESERVE,
   BOOT_MARK,
@@ -26,6 +27,7 @@ import {
 import { RUNS_FOLDER } from "../../model/service/automations.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress } from "../../terminal/output.ts";
+import { noteBackup } from "../access/former-access.ts";
 import { CODE_CACHE } from "../data/code-cache.ts";
 import { START_RESERVE } from "../data/disk-space.ts";
 import { LOCAL_TOKEN } from "../data/local-token.ts";
@@ -90,6 +92,7 @@ export async function backupCommand(
   }
   const line = json ? undefined : progress(`Backing up ${data}`);
   const { files, warnings } = await writeBackup(data, file, choice);
+  if (!choice.isDownload && !OF_SCHEDULE.test(basename(file))) await noteBackup(data, file);
   const { size } = await stat(file);
   line?.done(`${files} files, ${size} bytes`);
   const restore = nextStep`tardi restore ${file} --data FOLDER ${{ config: choice.config }}`;
@@ -116,6 +119,7 @@ export async function writeBackup(
   });
   const partial = join(work, "archive");
   try {
+    restrictOnWindows(work);
     const cwd = lock ? data : await mkdtemp(join(work, "data-"));
     const skips = (path: string): boolean =>
       isLeftOut(path) || path === CONFIG_FOLDER || OF_SCHEDULE.test(path) || resolve(data, path) === work;
@@ -139,6 +143,8 @@ export async function writeBackup(
       names,
     );
     const { files } = await countEntries(partial);
+    // What the file has inherited would give way to the rights of its next folder.
+    restrictOnWindows(partial);
     await syncPath(partial);
     await renameDurably(partial, file);
     return { files, warnings };

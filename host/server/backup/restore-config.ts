@@ -25,6 +25,7 @@ import { isSection, valueAt } from "../../config/overrides.ts";
 import { filesNamedIn, settingsIn, withPaths } from "../../config/references.ts";
 import { withoutRemovedKeys } from "../../config/removed-keys.ts";
 import { replacePrivateFile, syncPath } from "../../io/durable-files.ts";
+import { restrictOnWindows } from "../../io/machine/windows-acl.ts";
 import { rewriteYaml } from "../../io/yaml/rewrite.ts";
 import { LOG_FOLDER } from "./backup.ts";
 import { CONFIG_COPY, copyPathOf, FILE_LIST } from "./backup-config.ts";
@@ -160,6 +161,7 @@ async function createFile(path: string, bytes: Uint8Array, data: string): Promis
     work = await mkdtemp(`${path}.partial-`);
     const partial = join(work, "file");
     await writeFile(partial, bytes, { mode: 0o600 });
+    restrictOnWindows(partial);
     await settle(partial);
     // Unlike a rename, a link fails if the name is taken. FAT has no links.
     await link(partial, path).catch(() => copyFile(partial, path, constants.COPYFILE_EXCL));

@@ -16,15 +16,17 @@ import { readAccess } from "../../config/access-files.ts";
 import { type ConfigPlace, dataOf } from "../../config/config-file.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath, syncTree } from "../../io/durable-files.ts";
+import { restrictOnWindows } from "../../io/machine/windows-acl.ts";
 import { RESTORED_MARK } from "../../model/ports.ts";
 import { baseOfName } from "../../store/segment.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { counted, note, print, printJson, progress } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
+import { findWithdrawn } from "../access/former-access.ts";
 import { RESTORING, setMark } from "../data/folder-marks.ts";
 import { keepPrivate } from "../data/private-files.ts";
 import { countEntries, isLeftOut, isOfFileSystem, LOG_FOLDER, notABackup } from "./backup.ts";
-import { suspendLogins, takeNewerCredentials } from "./backup-credentials.ts";
+import { type Dropped, NOTHING_DROPPED, suspendLogins, takeNewerCredentials } from "./backup-credentials.ts";
 import { type RestoredConfig, restoreConfig, type SavedConfig, takeSavedConfig } from "./restore-config.ts";
 
 /** What macOS adds to an archive or folder: these hold no data of ours. */
@@ -45,12 +47,12 @@ export async function restoreCommand(
   if (!existsSync(backup)) throw new TardigradeError("FILE_UNREADABLE", `There is no file ${backup}.`);
   if (existsSync(data)) await mustBeEmpty(data);
   const line = json ? undefined : progress(`Restoring ${backup}`);
-  const { hasNewerCredentials, hadLocalToken, config, ...restored } = await restoreBackup(
+  const { hasNewerCredentials, hadLocalToken, withdrawn, config, ...restored } = await restoreBackup(
     backup,
     data,
     named,
   );
-  const notes = [...restored.notes, ...notesOnCredentials(data, config, hasNewerCredentials)];
+  const notes = [...restored.notes, ...notesOnCredentials(data, config, hasNewerCredentials, withdrawn)];
   line?.done();
   if (json) printJson({ data: resolve(data), config, notes });
   else {
@@ -66,16 +68,17 @@ export async function restoreBackup(
   backup: string,
   data: string,
   config?: string,
-): Promise<RestoredConfig & { readonly hasNewerCredentials: boolean; readonly hadLocalToken: boolean }> {
+): Promise<RestoredConfig & Dropped & { readonly hasNewerCredentials: boolean }> {
   const existed = existsSync(data);
   const source = (await stat(backup)).isDirectory() ? await folderAt(backup, data) : await archiveAt(backup);
   const work = join(data, RESTORING);
   await rm(work, { recursive: true, force: true });
   await mkdir(work, { recursive: true });
+  restrictOnWindows(data);
   let root: string;
   let saved: SavedConfig | undefined;
   let hasNewerCredentials: boolean;
-  let hadLocalToken: boolean;
+  let dropped: Dropped;
   try {
     await checkRoom(work, source.bytes, data);
     await source.unpack(work);
@@ -91,7 +94,9 @@ export async function restoreBackup(
     setMark(root, RESTORED_MARK);
     hasNewerCredentials = await takeNewerCredentials(root, backup);
     // A damaged file lets nobody in, and must not cost the readings.
-    hadLocalToken = (await suspendLogins(root).catch(ignoring("ACCESS_INVALID"))) === true;
+    dropped =
+      (await suspendLogins(root, findWithdrawn(backup, data)).catch(ignoring("ACCESS_INVALID"))) ??
+      NOTHING_DROPPED;
     await giveToOwnerOf(data, root);
     await syncTree(root);
   } catch (cause) {
@@ -106,7 +111,7 @@ export async function restoreBackup(
   await rm(work, { recursive: true });
   await syncPath(data);
   await syncPath(dirname(resolve(data)));
-  return { ...restored, hasNewerCredentials, hadLocalToken };
+  return { ...restored, hasNewerCredentials, ...dropped };
 }
 
 interface Source {
@@ -191,25 +196,32 @@ async function restoreLocalToken(data: string): Promise<void> {
     .catch((error: Error) => note(`Commands in this folder will need a log-in: ${error.message}`));
 }
 
-/** Nothing that survived knows what was revoked after the backup, so the operator has to. */
-function notesOnCredentials(data: string, config: string | undefined, isNewer: boolean): string[] {
+/** What has survived may not know all that was revoked after the backup, so the operator has to. */
+function notesOnCredentials(
+  data: string,
+  config: string | undefined,
+  isNewer: boolean,
+  withdrawn: readonly string[],
+): string[] {
   const { users = [], tokens = [], devices = [] } = readAccess(data) ?? {};
   const notes = isNewer ? ["The credentials were restored from the newer copy next to the backup."] : [];
+  const resume = nextStep`tardi user resume ${{ data, config }}`;
+  if (withdrawn.length > 0)
+    notes.push(
+      `These devices have no password, because theirs was revoked or changed after the backup: ${withdrawn.join(", ")}.`,
+    );
   if (users.length + tokens.length > 0) {
-    const [list, resume] = [
-      nextStep`tardi user list ${{ data, config }}`,
-      nextStep`tardi user resume ${{ data, config }}`,
-    ];
+    const list = nextStep`tardi user list ${{ data, config }}`;
     notes.push(
       `The log-ins of ${counted(users.length, "user")} and ${counted(tokens.length, "token")} are suspended, ` +
         `because a restore may have brought revoked ones back. Check \`${list}\` and the list of tokens, ` +
         `repeat the changes since the backup, and run \`${resume}\`.`,
     );
   }
-  if (devices.length > 0 && !isNewer)
+  if (devices.length > 0)
     notes.push(
-      `The passwords of ${counted(devices.length, "device")} work as they did at the backup. If you have revoked ` +
-        "one since, revoke it again before you start the gateway.",
+      `The passwords of ${counted(devices.length, "device")} work. Revoke those that must not, and run ` +
+        `\`${resume}\`. An alert names the devices until then.`,
     );
   return notes;
 }

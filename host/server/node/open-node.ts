@@ -14,14 +14,17 @@ import type { Gateway } from "../../gateway/assembly/options.ts";
 import { DEFAULT_THRESHOLDS } from "../../gateway/data/errors/error-monitor.ts";
 import type { Feature, GatewayHost } from "../../gateway/feature-api/feature.ts";
 import { watchRules } from "../../gateway/services/rule-checks/rule-watch.ts";
+import { restrictOnWindows } from "../../io/machine/windows-acl.ts";
 import type { Broker, Clock } from "../../io/seams.ts";
 import { DeviceIndex } from "../../model/device-index.ts";
 import { createLogger, type LeveledLogger } from "../../observe/logger.ts";
 import { createMetrics, type Metrics } from "../../observe/metrics.ts";
 import { memoryState } from "../../store/memory-state.ts";
+import { formerTags } from "../access/former-access.ts";
 import { type HttpToken, openHttpToken } from "../access/http-token.ts";
 import { type AccessParts, openAccess } from "../access/open-access.ts";
 import { RefusedClients } from "../access/refused-clients.ts";
+import { alertUncheckedDevices } from "../access/unchecked-devices.ts";
 import { prepareAuthority } from "../authority/authority.ts";
 import { openCertificates } from "../authority/certificates.ts";
 import { distrust } from "../data/checked-lmdb.ts";
@@ -148,6 +151,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
     machine: watch.resources,
     refusesAdminRequests: config.mqtt.mode === "external" && !config.mqtt.adminRequests,
     audit: access.audit,
+    customerTags: () => [...access.access.limitedTags, ...formerTags(data)],
     ...(await serialOptions(config, { ...parts, access: access.access })),
     ...site,
     ...features,
@@ -173,6 +177,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   closers.unshift(() => gateway.close());
   certificates.notify(gateway.errorMonitor);
   access.notify(gateway.errorMonitor);
+  closers.unshift(alertUncheckedDevices(access.access, gateway.errorMonitor, base.clock));
   reportDamage(gateway, state, broker.isDamaged === true);
   const apply = (changed: Config): void => {
     current = changed;
@@ -203,6 +208,8 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
 async function takeDataFolder(data: string, { machine, logger, closers }: NodeBase): Promise<void> {
   await mkdir(data, { recursive: true });
   keepPrivate(data);
+  if (!restrictOnWindows(data))
+    logger.warn("icacls has failed, so other accounts may read the data folder", { data });
   if (await useStartReserve(data))
     logger.warn("the disk is full, so this start has used a part of its reserve");
   logPlatform(data, logger);

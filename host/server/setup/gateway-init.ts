@@ -1,5 +1,5 @@
 /** Sets up a new gateway: a configuration with TLS, a certificate authority and a first admin. */
-import { existsSync, unlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { loginName } from "../../access/password.ts";
 import { readConfigText } from "../../config/config-file.ts";
@@ -8,6 +8,7 @@ import { CONFIG_FILES } from "../../config/file-names.ts";
 import { loadConfig } from "../../config/load.ts";
 import { isTimeZone, nameOfZone } from "../../core/time-zone.ts";
 import { systemClock } from "../../io/clock.ts";
+import { restrictOnWindows } from "../../io/machine/windows-acl.ts";
 import { note } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
 import { hostsOf, prepareAuthority } from "../authority/authority.ts";
@@ -90,6 +91,8 @@ export async function initGateway(given: GatewayInitOptions): Promise<Initialize
   const credentials = new Credentials(data, (error) =>
     note(`The audit log cannot be written: ${error.message}`),
   );
+  mkdirSync(data, { recursive: true });
+  restrictOnWindows(data);
   await prepareAuthority(config, systemClock().wallMs());
   // The file holds no secret, and a service's account may have to read it.
   process.umask(0o022);

@@ -23,6 +23,7 @@ import { memberFolder } from "../../config/membership-file.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { untilBeatMs } from "../../io/beat.ts";
 import type { Dispose } from "../../io/seams.ts";
+import { noteFormerAccess } from "../access/former-access.ts";
 import type { NodeParts } from "./node-parts.ts";
 
 const PREFIX = "access/";
@@ -72,6 +73,7 @@ export function shareUsers(
     const isSame = merged === serializeAccess(accessOf(entriesAt(path, found)));
     // Somebody may have changed it meanwhile: then at the next look.
     if (!isSame && !(await write(path, entries, found ?? ""))) return;
+    if (!isSame) await noteFormerAccess(data, accessOf(entriesAt(path, found)), accessOf(entries));
     await write(basePath, entries);
     digest = digestOf(entries);
     seen = isSame ? found : merged;

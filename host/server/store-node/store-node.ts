@@ -13,6 +13,7 @@ import { openTcpTransport, REDIAL } from "../../cluster/transport/tcp-transport.
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
+import { restrictOnWindows } from "../../io/machine/windows-acl.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import type { Logger, Network } from "../../io/seams.ts";
 import { PROTOCOLS, type ProtocolName } from "../../library/consensus-protocols.ts";
@@ -91,6 +92,7 @@ export async function openClusterNode(
   try {
     await mkdir(data, { recursive: true });
     keepPrivate(data);
+    restrictOnWindows(data);
     const log = await openRaftLog({
       disk: machine.disk(data),
       folder,

@@ -3,20 +3,23 @@
  * What the code does differently on Windows, with the platform's name and its errors imitated.
  * test/environments/windows.test.ts runs the Windows build of Node.js.
  */
-import fs, { mkdirSync } from "node:fs";
+import fs, { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { memberFolder, setMembershipAside } from "../../../host/config/membership-file.ts";
+import { writeNamedFile } from "../../../host/develop/release/write-file.ts";
 import { changeText, readText } from "../../../host/io/access-store.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
 import { runHook } from "../../../host/io/hook.ts";
 import { retryWhileBusy, retryWhileBusySync } from "../../../host/io/machine/busy-files.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
+import { restoreBackup } from "../../../host/server/backup/restore.ts";
 import { openState } from "../../../host/server/data/state-database.ts";
 import { listenForHangups } from "../../../host/server/process/hangup.ts";
 import { openLmdbState } from "../../../host/store/lmdb-state.ts";
+import { segmentName } from "../../../host/store/segment.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 
 const folder = scratchFolder();
@@ -30,6 +33,7 @@ function imitate(value: NodeJS.Platform): void {
 
 afterEach(() => {
   vi.restoreAllMocks();
+  vi.unstubAllEnvs();
   imitate(platform);
 });
 
@@ -110,4 +114,20 @@ test("closing the console window stops a server instead of reloading it", async 
 test("a batch file as a hook is refused with the remedy", async () => {
   imitate("win32");
   await expect(runHook(["move-address.CMD"], new AbortController().signal)).rejects.toThrow('"cmd", "/c"');
+});
+
+test("a key and a data folder are left to the account, the system and the administrators", async () => {
+  const at = (path: string): string => join(folder, path);
+  for (const path of ["System32", "backup/log"]) mkdirSync(at(path), { recursive: true });
+  const programs = { whoami: `echo '"pc\\ana","S-1-5-21-7-1001"'`, icacls: `echo "$@" >> "${at("calls")}"` };
+  for (const [name, line] of Object.entries(programs))
+    writeFileSync(at(`System32/${name}.exe`), `#!/bin/sh\n${line}\n`, { mode: 0o700 });
+  writeFileSync(at(`backup/log/${segmentName(0)}`), "");
+  vi.stubEnv("SystemRoot", folder);
+  imitate("win32");
+  writeNamedFile(at("signing.key"), "secret", { isSecret: true });
+  await restoreBackup(at("backup"), at("restored"));
+  const call = (path: string, rights: string): string =>
+    `${at(path)} /inheritance:r /grant:r *S-1-5-21-7-1001:${rights} *S-1-5-18:${rights} *S-1-5-32-544:${rights}\n`;
+  expect(readFileSync(at("calls"), "utf8")).toBe(call("signing.key", "F") + call("restored", "(OI)(CI)F"));
 });

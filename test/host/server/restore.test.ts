@@ -64,6 +64,8 @@ test.each(["backup.tgz", "plain.tar", "dot.tgz", "wrapped.tgz", "by-hand.tgz", "
     const { ino } = statSync(disk);
     await restoreCommand(at(backup), disk, true);
     expect(readdirSync(disk, { recursive: true }).sort()).toEqual([
+      // That archive was made from the data folder, which has noted the first backup.
+      ...(backup === "by-hand.tgz" ? ["former-access.json"] : []),
       "just-restored",
       "log",
       SEGMENT,

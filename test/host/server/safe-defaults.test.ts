@@ -1,6 +1,6 @@
 /** A gateway without options is as safe as one from `tardi gateway init`. */
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, renameSync, rmSync } from "node:fs";
 import { type AddressInfo, connect, Server } from "node:net";
 import { text as textOf } from "node:stream/consumers";
 import pg from "pg";
@@ -28,6 +28,7 @@ import { beginSite, createInvitation } from "../../../host/server/site/inviting.
 import { segmentName } from "../../../host/store/segment.ts";
 import { runInProcess } from "../../support/command-line.ts";
 import { enterFolderWith, folderWith } from "../../support/folder-with.ts";
+import { until } from "../../support/until.ts";
 
 const QUIET = "mqtt: { port: 0 }\nhttp: { port: 0 }\nlog: { level: error }\nstore: { segmentMb: 1 }\n";
 const load = (text: string) => loadConfig(text, "t.yaml", {}, () => ({ people: true, clients: true }));
@@ -184,6 +185,38 @@ test("a restore revives no user or token until an admin resumes them, and device
   expect(accessService("new").access().suspended).toContain("tardi user resume");
   expect((await tardi("user resume --data new")).stdout).toContain("1 user and 2 tokens can log in");
   expect(await opened()).toEqual(["password", "certificate", "token", "mosquitto", "newMachine", "device"]);
+});
+
+test.for(["beside the backup", "in the old folder"])(
+  "a restore revives no device password whose revocation is noted %s",
+  async (where) => {
+    enterFolderWith({ "tardigrade.yaml": QUIET, [`data/log/${segmentName(0)}`]: "" });
+    for (const id of ["good", "replaced", "stolen"]) await tardi(`device add ${id}`);
+    await tardi("backup b.tgz");
+    if (where === "in the old folder") renameSync("b.tgz", "moved.tgz");
+    await tardi("device revoke stolen");
+    await tardi("device rekey replaced");
+    if (where === "in the old folder") renameSync("data", "data.old");
+    else rmSync("data", { recursive: true });
+    const { stderr } = await tardi(`restore ${where === "in the old folder" ? "moved" : "b"}.tgz`);
+    expect(readAccess("data")?.devices.map(({ id }) => id)).toEqual(["good"]);
+    expect(stderr).toContain("after the backup: replaced, stolen.");
+  },
+);
+
+test("an alert names the restored devices until an admin has checked them", async () => {
+  enterFolderWith({ "tardigrade.yaml": QUIET, [`old/log/${segmentName(0)}`]: "" });
+  await tardi("device add pot --data old");
+  await tardi("restore old");
+  const running = await runGateway(configOf(undefined).config, {});
+  onTestFinished(() => running.close());
+  const isOpen = (): boolean =>
+    running.gateway
+      .alerts()
+      .some((one) => one.clearedMs === undefined && one.message.includes("devices: pot."));
+  await until("the alert", isOpen);
+  await tardi("user resume");
+  await until("its end", () => !running.gateway.errorMonitor.isRaised("restored passwords"));
 });
 
 test("a secret does not follow an address that goes back to the file's", async () => {
