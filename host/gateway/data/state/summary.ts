@@ -59,12 +59,12 @@ export function summaryOf(
   };
 }
 
-/** Returns the name that a user has given, or else the device's own, unless the id spells exactly that. */
 function closedTagsOf({ tags = [], openTo }: DeviceRow): Pick<DeviceSummary, "closedTags"> {
   const closedTags = openTo && tags.filter((tag) => !openTo.includes(tag));
   return closedTags?.length ? { closedTags } : {};
 }
 
+/** Returns the name that a user has given, or else the device's own, unless the id spells exactly that. */
 export function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: string } {
   if (givenLabel) return { label: givenLabel };
   return label && !id.endsWith(label) ? { label } : {};
