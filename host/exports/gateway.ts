@@ -75,6 +75,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
   copies: "any",
   audit: "any",
   refusesAdminRequests: "any",
+  customerTags: "any",
   machine: "any",
   meter: "any",
   logger: "any",

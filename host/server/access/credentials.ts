@@ -27,8 +27,8 @@ import { systemClock } from "../../io/clock.ts";
 import { replacePrivateFile } from "../../io/durable-files.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { counted } from "../../terminal/output.ts";
+import { noteFormerAccess } from "../data/former-access.ts";
 import { LOCAL_TOKEN, readLocalToken } from "../data/local-token.ts";
-import { noteFormerAccess } from "./former-access.ts";
 import { auditCommand, personHere } from "./local-actor.ts";
 
 /** The errors that are audited. If the disk has failed, the audit log cannot be written either. */

@@ -27,9 +27,9 @@ import {
 import { RUNS_FOLDER } from "../../model/service/automations.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress } from "../../terminal/output.ts";
-import { noteBackup } from "../access/former-access.ts";
 import { CODE_CACHE } from "../data/code-cache.ts";
 import { START_RESERVE } from "../data/disk-space.ts";
+import { noteBackup } from "../data/former-access.ts";
 import { LOCAL_TOKEN } from "../data/local-token.ts";
 import { keepPrivate } from "../data/private-files.ts";
 import { CONFIG_FOLDER, type ConfigChoice, collectConfig } from "./backup-config.ts";

@@ -23,7 +23,7 @@ import { memberFolder } from "../../config/membership-file.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { untilBeatMs } from "../../io/beat.ts";
 import type { Dispose } from "../../io/seams.ts";
-import { noteFormerAccess } from "../access/former-access.ts";
+import { noteFormerAccess } from "../data/former-access.ts";
 import type { NodeParts } from "./node-parts.ts";
 
 const PREFIX = "access/";

@@ -25,6 +25,7 @@ import { Access } from "../pages/setup/access.tsx";
 import { Wall } from "../pages/wall/wall.tsx";
 import { watchPresses } from "../presses.ts";
 import { useRoute, useScrollMemory } from "../route.ts";
+import { ROOT, SITE } from "../scope.ts";
 import { ask, siteName, store, useStore } from "../store.ts";
 import { isUnanswered } from "../triage.ts";
 import { DesiredStates } from "./changes/desired.tsx";
@@ -34,7 +35,6 @@ import { SiteDevice } from "./devices/site-device.tsx";
 import { KnownDevices, pathOf } from "./known-devices.ts";
 import { REFRESH_MS } from "./lists.tsx";
 import { AllAlerts, Overview } from "./overview/overview.tsx";
-import { ROOT, SITE } from "./scope.ts";
 
 const ALERTS = { path: "/alerts", name: "Alerts", icon: "alerts", Content: AllAlerts } as const;
 const CHARTS = { path: "/charts", name: "Charts", icon: "charts", Content: Charts } as const;

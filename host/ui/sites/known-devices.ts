@@ -8,8 +8,8 @@ import type { FleetDevice } from "../../fleet/types.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { after } from "../clock.ts";
 import { type Params, withQuery } from "../route.ts";
+import { SITE } from "../scope.ts";
 import { ask, siteName, store } from "../store.ts";
-import { SITE } from "./scope.ts";
 
 /** The components read only the fields that the fleet's database has. */
 export type ShownDevice = FleetDevice & DeviceSummary;

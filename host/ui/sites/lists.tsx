@@ -2,9 +2,9 @@
 
 import type { ComponentChildren } from "preact";
 import { TableHead } from "../components/parts.tsx";
+import { ROOT } from "../scope.ts";
 import { siteName } from "../store.ts";
 import { moodOf } from "../triage.ts";
-import { ROOT } from "./scope.ts";
 
 export const REFRESH_MS = 3000;
 const MOODS: Readonly<Record<string, string>> = {

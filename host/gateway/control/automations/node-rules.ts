@@ -10,7 +10,7 @@ import { isSame, sortedJson } from "../../../core/three-way.ts";
 import type { LentRule, NodeRulebook } from "../../../model/alerts/records.ts";
 import type { AutomationSettings } from "../../../model/service/automations.ts";
 import type { AlertParts } from "../alert-parts.ts";
-import { type Held, heldIn } from "./conditions/holder.ts";
+import { type Held, heldIn } from "./held-entries.ts";
 
 const SECTIONS = ["interlocks", "outputs", "automations", "computed", "variables"] as const;
 const ALERT = "rules of nodes";

@@ -6,7 +6,7 @@ import { Form } from "../../forms/form.tsx";
 import { Secret } from "../../forms/parts.tsx";
 import type { Schema, Values } from "../../forms/values.ts";
 import { withQuery } from "../../route.ts";
-import { SITE } from "../../sites/scope.ts";
+import { SITE } from "../../scope.ts";
 import { ask, store } from "../../store.ts";
 
 const NAMED: Schema = {

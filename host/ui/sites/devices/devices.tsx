@@ -6,13 +6,13 @@ import { Severity, StateMark } from "../../components/parts.tsx";
 import { ReadingAge, readingText } from "../../components/reading-age.tsx";
 import { TileView, titleOf } from "../../pages/dashboards/tile.tsx";
 import { type Params, setParams, useRoute, withQuery } from "../../route.ts";
+import { ROOT } from "../../scope.ts";
 import { SERIES_MAX, seriesKey } from "../../series.ts";
 import { siteName, store } from "../../store.ts";
 import { alertsByDevice } from "../../triage.ts";
 import { mainValues, nameOfValue, stateText } from "../../values.ts";
 import { idOf, type ShownDevice } from "../known-devices.ts";
 import { REFRESH_MS, SiteLink, Table } from "../lists.tsx";
-import { ROOT } from "../scope.ts";
 
 const LIMITS = { first: 50, most: 1000, ranked: 10 };
 const ORDERS = [

@@ -7,12 +7,12 @@ import { Icon } from "../../components/icons.tsx";
 import { Empty, Prose } from "../../components/parts.tsx";
 import { agoText, bytesText, counted, countText } from "../../format.ts";
 import { Alerts } from "../../pages/alerts/alerts.tsx";
+import { SITE } from "../../scope.ts";
 import type { Words } from "../../site-words.ts";
 import { store, useStore } from "../../store.ts";
 import { isUnanswered, keyOf, moodOf, mostUrgent, openAlerts } from "../../triage.ts";
 import { DeviceList } from "../devices/devices.tsx";
 import { Pill, SiteLink, Table } from "../lists.tsx";
-import { SITE } from "../scope.ts";
 import { Rename } from "./rename.tsx";
 
 const ALERTS_SHOWN = 3;

@@ -22,10 +22,11 @@ import { nameInDeviceTerms, reportedIn } from "../../outputs/device-terms.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { canHold } from "../../outputs/switch-holds.ts";
 import { BlindSpots, missingValueOf, type Watched } from "../blind-spots.ts";
+import { type Held, heldIn } from "../held-entries.ts";
 import type { NodeRules } from "../node-rules.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import { CutOff, mayCutOff } from "./cut-off.ts";
-import { type ConditionParts, type Held, Holder, heldIn, idOf, stateOf } from "./holder.ts";
+import { type ConditionParts, Holder, idOf, stateOf } from "./holder.ts";
 
 const RANKS = ["interlock", "condition"] as const;
 

@@ -5,7 +5,6 @@
  * engages an interlock or switches an output off. It takes both to end an interlock or to switch on.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import type { LentRule } from "../../../../model/alerts/records.ts";
 import {
   amend,
   decide,
@@ -15,7 +14,7 @@ import {
   withdraw,
 } from "../../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../../model/arbiter/decisions.ts";
-import type { AutomationSettings, Follower, Interlock } from "../../../../model/service/automations.ts";
+import type { Follower, Interlock } from "../../../../model/service/automations.ts";
 import type { DoubtReason } from "../../../../model/value-doubts.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import { compile } from "../../expressions/expression.ts";
@@ -30,6 +29,7 @@ import { withBaseline } from "../../outputs/people.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { outOfRange } from "../../outputs/refusals.ts";
 import { HeldFor } from "../../site-time.ts";
+import type { Held } from "../held-entries.ts";
 
 /** A condition may be unknown for this long, as after a start, before `ifUnknown` applies. */
 const UNKNOWN_MS = 30_000;
@@ -39,9 +39,6 @@ export interface ConditionParts {
   readonly reconciler: Reconciler;
   readonly isPaused: (automation: string) => boolean;
 }
-
-/** An entry of the settings, with the rank of its decisions. */
-export type Held = LentRule["entry"];
 
 /** "between" lies inside the hysteresis, and "unsure" has not been unknown for long. */
 type Level = "on" | "off" | "between" | "unsure" | "unknown";
@@ -54,16 +51,6 @@ interface Levels {
 }
 
 const IDLE: Levels = { level: "off", proven: undefined, doubted: [] };
-
-export function heldIn({
-  interlocks = [],
-  outputs = [],
-}: Pick<AutomationSettings, "interlocks" | "outputs">): readonly Held[] {
-  return [
-    ...interlocks.map((entry): Held => ({ ...entry, rank: "interlock" })),
-    ...outputs.map((entry): Held => ({ ...entry, rank: "condition" })),
-  ];
-}
 
 /** Returns the id of the entry's decisions. That of a followed condition outlasts a change of its name. */
 export function idOf({ rank, name }: Held): string {

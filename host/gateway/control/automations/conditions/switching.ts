@@ -11,8 +11,9 @@ import type { RuleChange } from "../../../../model/service/automations.ts";
 import { wordOfValue } from "../../../../model/value-words.ts";
 import { reportedIn } from "../../outputs/device-terms.ts";
 import { checkFollowers, checkInterlocks } from "../config-checks.ts";
+import { heldIn } from "../held-entries.ts";
 import { released } from "./conditions.ts";
-import { type ConditionParts, Holder, heldIn } from "./holder.ts";
+import { type ConditionParts, Holder } from "./holder.ts";
 
 /** Returns a sentence for each engaged interlock that would end, and for each output that would switch. */
 export function switchingOf(change: RuleChange, parts: ConditionParts): readonly string[] {
