@@ -7,7 +7,7 @@ import { CHECKS } from "./check.ts";
 import { runSteps, type Step } from "./run-steps.ts";
 import { COUNTS_CHILDREN, cpuSeconds } from "./testing/cpu-time.ts";
 import { allowInstalling, offerDebianPackages } from "./testing/debian.ts";
-import { Journal } from "./testing/journal.ts";
+import { Journal, unchangedCommit, unchangedSources } from "./testing/journal.ts";
 import { COSTS, ECONOMY, JOURNAL, NOT_RUN, runVitest } from "./testing/run-vitest.ts";
 import { PARTS, partOf, testFiles } from "./testing/test-files.ts";
 import { journalNameOf, planOf, programsOf, withoutMissing } from "./testing/test-plan.ts";
@@ -15,9 +15,9 @@ import { lackOf, packagesOf } from "./testing/test-programs.ts";
 
 const USAGE = `Usage: npm test -- [--all | --release] [--continue] [--install] [PART or PATH ...] [options for Vitest]
 
-  --all       adds the slow tests, and those that need other programs
+  --all       adds npm run check, the slow tests, and those that need other programs
   --release   runs only the long tests that a release adds to --all, and fails if one is skipped
-  --continue  leaves out the files that have passed with this option on this commit
+  --continue  leaves out the files that have passed with this option and the same sources
   --install   installs the missing Debian packages without asking
   --list      lists the parts, with their folders and Debian packages
 
@@ -30,11 +30,11 @@ async function run(args: readonly string[]): Promise<Counts> {
   const plan = planOf(args);
   if (args.includes("--install")) allowInstalling();
   const isRelease = plan.tier === "release";
-  const journal = plan.continues ? new Journal(JOURNAL) : undefined;
+  const journal = plan.continues ? new Journal(JOURNAL, unchangedSources) : undefined;
   const files = plan.files.filter(({ path }) => !journal?.has(journalNameOf(path, isRelease)));
   if (files.length < plan.files.length)
     console.log(
-      `${plan.files.length - files.length} of ${plan.files.length} files have passed on this commit already.`,
+      `${plan.files.length - files.length} of ${plan.files.length} files have passed with these sources already.`,
     );
   // A file names only the programs of its short form, so its long form may need any of the others.
   if (plan.tier !== "standard" || args.includes("--install"))
@@ -45,9 +45,10 @@ async function run(args: readonly string[]): Promise<Counts> {
     console.log([rule, ...reasons].join("\n  "));
     return NOT_RUN;
   }
-  if (plan.hasChecks && !journal?.has("checks")) {
+  const checks = `checks ${journal && unchangedCommit()}`;
+  if (plan.isWhole && plan.tier === "all" && !journal?.has(checks)) {
     if (!(await runSteps([CORE, ...CHECKS]))) return NOT_RUN;
-    journal?.add("checks");
+    journal?.add(checks);
   }
   if (plan.files.length === 0) throw new Error("Only the hunt runs these files. See: npm run hunt -- --help");
   const counts = runnable.length > 0 ? runVitest(plan, runnable) : { passed: 0, failed: 0, skipped: 0 };
@@ -57,10 +58,10 @@ async function run(args: readonly string[]): Promise<Counts> {
     console.log(
       ["These files of the hunt did not run. To run one, name it in full.", ...plan.leftOut].join("\n  "),
     );
-  if (plan.hasChecks && plan.tier !== "release") printBudget(BUDGET_CPU_SECONDS[plan.tier]);
-  if (plan.hasChecks && plan.tier === "standard")
+  if (plan.isWhole && plan.tier !== "release") printBudget(BUDGET_CPU_SECONDS[plan.tier]);
+  if (plan.isWhole && plan.tier === "standard")
     console.log(
-      `To run ${testFiles("all").length - plan.files.length} more files, as CI does: npm test -- --all`,
+      `To add the checks, the slow cases and ${testFiles("all").length - plan.files.length} more files, as CI does: npm test -- --all`,
     );
   return { ...counts, skipped: counts.skipped + skippedTests };
 }

@@ -15,7 +15,7 @@ const INTRO = `This page says what Tardigrade can do, the known limits of each f
 
 **Nothing has run on a real board or with a real third-party device.** If you have a Pico, please [check it](guides/board-check.md). A *virtual board* runs an app's WebAssembly in Node.js, and an *emulator* runs its real machine code. The column *tested against* is derived from the row's tests. It names the boards and the system programs that they start. It leaves out our own models, packages from npm, and the boards inside a command or a simulated site. Further sections say how far each [board](#boards), [operating system](#operating-systems) and [deployment file](#deployment-files) was tried.
 
-A test that is marked *hunt* runs only in [the hunt](../test/README.md#the-hunt), and not at each change. CI runs the other files, but leaves their long variants to the hunt.`;
+A test that is marked *hunt* runs only in [the hunt](../test/README.md#the-hunt) or [before a release](../test/README.md#the-tests-of-a-release), and not at each change. CI runs the other files, but leaves their long variants to the hunt.`;
 
 /** These programs only build or carry what a test checks. */
 const TOOLS: readonly Program[] = [

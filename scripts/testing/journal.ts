@@ -5,6 +5,7 @@
  * moment. Work proves something about a commit only if the files are that commit's, so nothing is noted while one differs.
  */
 import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { ROOT } from "../run-steps.ts";
@@ -45,8 +46,20 @@ export class Journal {
 }
 
 /** Returns the present commit, unless a file differs from it. */
-function unchangedCommit(): string | undefined {
-  const git = (...args: string[]): string =>
-    execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim();
+export function unchangedCommit(): string | undefined {
   return git("--no-optional-locks", "status", "--porcelain") === "" ? git("rev-parse", "HEAD") : undefined;
+}
+
+/**
+ * Stands for the commit in a journal of test files. It is a digest of all files but the tests themselves, so
+ * correcting one test does not repeat hours of others.
+ */
+export function unchangedSources(): string | undefined {
+  if (unchangedCommit() === undefined) return undefined;
+  const files = git("ls-tree", "-r", "HEAD").split("\n");
+  return hash("sha256", files.filter((line) => !line.endsWith(".test.ts")).join("\n"));
+}
+
+function git(...args: string[]): string {
+  return execFileSync("git", args, { cwd: ROOT, encoding: "utf8", maxBuffer: 2 ** 26 }).trim();
 }

@@ -44,7 +44,8 @@ export function runVitest(plan: Plan, files: readonly TestFile[]): Counts {
   const logPath = join(ROOT, `build/test-${plan.tier}.log`);
   mkdirSync(dirname(logPath), { recursive: true });
   const log = plan.hasPaths || hasReporter ? undefined : openSync(logPath, "w");
-  const args = ["node_modules/vitest/vitest.mjs", "run", ...plan.vitestArgs, ...summary];
+  const filter = plan.skipsSlowCases ? ["--tags-filter=!slow"] : [];
+  const args = ["node_modules/vitest/vitest.mjs", "run", ...filter, ...plan.vitestArgs, ...summary];
   const { status } = spawnSync(process.execPath, args, {
     cwd: ROOT,
     // The tests' own processes write to Vitest's output too, so our reporter gets a descriptor of its own.

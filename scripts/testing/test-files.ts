@@ -9,7 +9,7 @@ import { PROGRAMS, type Program } from "./test-programs.ts";
 const ROOT = join(import.meta.dirname, "../..");
 
 export const TAGS = {
-  slow: "It takes seconds, and no promise in test/promises.md depends on it, so `npm test` leaves it to `--all`.",
+  slow: "The file or case is dear, and no promise in test/promises.md depends on it, so `npm test` leaves it to `--all`.",
   long: "It is like `slow`, but takes more than about twenty seconds, so `--all` starts it first.",
   hunt: "It tries long variants or other systems, so `--all` leaves it out.",
   release: "A release runs its long form once, with fixed seeds and all variants. It may skip nothing there.",

@@ -1,4 +1,6 @@
 /** Decides from the arguments of `npm test` which files run, and which are skipped for a missing program. */
+import { hash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { ROOT } from "../run-steps.ts";
 import { PARTS, partOf, type TestFile, type Tier, testFiles } from "./test-files.ts";
@@ -13,9 +15,11 @@ export interface Plan {
   readonly leftOut: readonly string[];
   /** The arguments name folders or files, so Vitest's own output is shown. */
   readonly hasPaths: boolean;
-  /** Only a whole run of `npm test` or `--all` begins with `npm run check`. */
-  readonly hasChecks: boolean;
-  /** The files that pass are noted, and those that have passed on this commit are left out. */
+  /** No argument narrows the tier, so its budget applies. */
+  readonly isWhole: boolean;
+  /** The cases with the tag `slow` are left to `--all`. */
+  readonly skipsSlowCases: boolean;
+  /** The files that pass are noted, and those that have passed with these sources are left out. */
   readonly continues: boolean;
   readonly vitestArgs: readonly string[];
 }
@@ -44,15 +48,17 @@ export function planOf(args: readonly string[]): Plan {
     files: named.filter(runs),
     leftOut: named.filter((file) => !runs(file)).map(({ path }) => path),
     hasPaths,
-    hasChecks: rest.length === 0 && tier !== "release",
+    isWhole: rest.length === 0,
+    // A journal notes whole files.
+    skipsSlowCases: tier === "standard" && !hasPaths && !continues,
     continues,
     vitestArgs: rest.slice(names.length),
   };
 }
 
-/** A file has a short and a long form, and one says nothing about the other. */
+/** A file has a short and a long form, and one says nothing about the other. Neither outlasts an edit of the file. */
 export function journalNameOf(path: string, isLong: boolean): string {
-  return `${isLong ? "long" : "short"} ${path}`;
+  return `${isLong ? "long" : "short"} ${path} ${hash("sha256", readFileSync(resolve(ROOT, path)))}`;
 }
 
 export function programsOf(files: readonly TestFile[]): readonly Program[] {

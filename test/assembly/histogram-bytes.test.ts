@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A histogram on its way in pieces: what a device sends merges into what it recorded, whatever fits a
  * message.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The hybrid logical clock held to its paper (Kulkarni, Demirbas, Madappa, Avva, Leone, "Logical Physical
  * Clocks", OPODIS 2014), by the theorems' numbers. l is a stamp's milliseconds, c its logical part, pt the

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Backoffs, attempts and streaming quantiles beside whole numbers of any size. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** One suite for every StateStore. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /**
  * Twelve things that the keeper of a fish farm wants. Each test has a whole site, and judges from outside: by the
  * relays, by the messages that people get, and by the answers that the dashboard gets. All times are those of Berlin.

@@ -209,7 +209,7 @@ describe.each(Object.entries(EXAMPLES).map((entry, number) => [...entry, number]
         expect(await watch(MISSED_MINUTES + 10)).toEqual([off]);
       });
 
-    test.each((["network outage", "crash"] as const).filter(plays))(
+    test.runIf(IS_HUNT).each((["network outage", "crash"] as const).filter(plays))(
       "the load's time ends during a %s",
       async (fault) => {
         const { site, made, watch, start } = await open();

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** Faults that the simulated years have found, and that no single module shows. */
 

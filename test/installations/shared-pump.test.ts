@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** The two beds of the irrigation example share a pump, so one run must not stop the other's water. */
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /**
  * The example for a battery proves its two years, and its test finds a line that costs them. The long form

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** A cellar needs devices inside others, idle devices, slow sensors, and periods that automations keep. */
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** `tardi what-if` finds flaws that are planted in the examples, and its fixes remove them. */
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -84,44 +85,48 @@ async function live(program: string, data: string, time: Duration): Promise<void
 const keysOf = ({ rows }: Report) =>
   Object.fromEntries(rows.map(({ id, fixes }) => [id, fixes.map((fix) => "key" in fix && fix.key)]));
 
-test("six planted flaws are found, and the lines that it suggests remove them", LONG, async () => {
-  const { file, whatIf, applyFixes } = shop("planted", (settings) => {
-    settings.delete("heartbeat");
-    settings.set("interlocks", settings.createNode([{ ...OVERLOAD, ifUnknown: "hold" }, LEAK]));
-    settings.setIn(["alerts", "ignore"], settings.createNode([{ device: "zigbee2mqtt-store-room" }]));
-    settings.deleteIn(["alerts", "rules", 2]);
-  });
-  const words =
-    "sensor:mains/power device:zigbee2mqtt-floor device:zigbee2mqtt-store-room receiver:staff node";
-  const flawed = await whatIf(words);
-  expect(keysOf(flawed)).toEqual({
-    "sensor:mains/power": ["interlocks[0].ifUnknown"],
-    "device:zigbee2mqtt-floor": ["alerts.rules", "interlocks[1].while"],
-    "device:zigbee2mqtt-store-room": ["alerts.ignore[0]"],
-    "receiver:staff": ["alerts.receivers"],
-    node: ["heartbeat"],
-  });
-  const [hold] = flawed.rows;
-  const line =
-    readFileSync(file, "utf8")
-      .split("\n")
-      .findIndex((text) => text.includes("ifUnknown")) + 1;
-  expect(flawed.isOk).toBe(false);
-  expect(flawed.rows[1]?.fixes[0]).toMatchObject({ value: { metric: "battery", severity: "critical" } });
-  expect(hold).toMatchObject({
-    blind: [{ kind: "interlock", name: "overload" }],
-    outputs: ["The output power of tasmota-ice-maker stays on."],
-    fixes: [{ place: `${file}:${line}` }],
-  });
+test.runIf(IS_HUNT)(
+  "six planted flaws are found, and the lines that it suggests remove them",
+  LONG,
+  async () => {
+    const { file, whatIf, applyFixes } = shop("planted", (settings) => {
+      settings.delete("heartbeat");
+      settings.set("interlocks", settings.createNode([{ ...OVERLOAD, ifUnknown: "hold" }, LEAK]));
+      settings.setIn(["alerts", "ignore"], settings.createNode([{ device: "zigbee2mqtt-store-room" }]));
+      settings.deleteIn(["alerts", "rules", 2]);
+    });
+    const words =
+      "sensor:mains/power device:zigbee2mqtt-floor device:zigbee2mqtt-store-room receiver:staff node";
+    const flawed = await whatIf(words);
+    expect(keysOf(flawed)).toEqual({
+      "sensor:mains/power": ["interlocks[0].ifUnknown"],
+      "device:zigbee2mqtt-floor": ["alerts.rules", "interlocks[1].while"],
+      "device:zigbee2mqtt-store-room": ["alerts.ignore[0]"],
+      "receiver:staff": ["alerts.receivers"],
+      node: ["heartbeat"],
+    });
+    const [hold] = flawed.rows;
+    const line =
+      readFileSync(file, "utf8")
+        .split("\n")
+        .findIndex((text) => text.includes("ifUnknown")) + 1;
+    expect(flawed.isOk).toBe(false);
+    expect(flawed.rows[1]?.fixes[0]).toMatchObject({ value: { metric: "battery", severity: "critical" } });
+    expect(hold).toMatchObject({
+      blind: [{ kind: "interlock", name: "overload" }],
+      outputs: ["The output power of tasmota-ice-maker stays on."],
+      fixes: [{ place: `${file}:${line}` }],
+    });
 
-  applyFixes(flawed.rows);
-  const fixed = await whatIf(words);
-  expect(fixed.rows.map(({ verdict }) => verdict)).toEqual(Array(5).fill("attended"));
-  expect(fixed.isOk).toBe(true);
-  expect(fixed.rows[0]?.outputs.join()).toMatch(/ice-maker goes off within \d+ min/);
-  expect(fixed.rows[1]?.outputs.join()).toContain("ice-maker goes off");
-  expect(fixed.rows[4]?.told).toMatchObject([{ receiver: "heartbeat" }]);
-});
+    applyFixes(flawed.rows);
+    const fixed = await whatIf(words);
+    expect(fixed.rows.map(({ verdict }) => verdict)).toEqual(Array(5).fill("attended"));
+    expect(fixed.isOk).toBe(true);
+    expect(fixed.rows[0]?.outputs.join()).toMatch(/ice-maker goes off within \d+ min/);
+    expect(fixed.rows[1]?.outputs.join()).toContain("ice-maker goes off");
+    expect(fixed.rows[4]?.told).toMatchObject([{ receiver: "heartbeat" }]);
+  },
+);
 
 test("a misspelt rule, quiet hours and a watchdog on the same machine are unattended", LONG, async () => {
   const { whatIf, applyFixes } = shop("trusting", (settings) => {
@@ -167,18 +172,25 @@ test("a full disk blinds an interlock that reads a window, and no other", LONG, 
   expect(row).toMatchObject({ verdict: "unattended", fixes: [{ key: "interlocks[1].ifUnknown" }] });
 });
 
-test("stand-ins get only the patience that the gateway has learnt, also across a restart", LONG, async () => {
-  const { whatIf } = shop("young", (settings) => {
-    settings.setIn(["alerts", "rules"], []);
-    settings.delete("automations");
-    const rule = (family: string) => ({ family, topic: `${family}/{device}`, fields: [{ metric: "level" }] });
-    settings.setIn(["plain", "rules"], [rule("s"), { ...rule("stated"), silentSeconds: 60 }]);
-  });
-  // The fridge's pauses are too uneven for a rhythm, but only by the one that a stand-in leaves out.
-  const program = join(root, "young/life.mjs");
-  writeFileSync(
-    program,
-    `export default async (simulation) => {
+test.runIf(IS_HUNT)(
+  "stand-ins get only the patience that the gateway has learnt, also across a restart",
+  LONG,
+  async () => {
+    const { whatIf } = shop("young", (settings) => {
+      settings.setIn(["alerts", "rules"], []);
+      settings.delete("automations");
+      const rule = (family: string) => ({
+        family,
+        topic: `${family}/{device}`,
+        fields: [{ metric: "level" }],
+      });
+      settings.setIn(["plain", "rules"], [rule("s"), { ...rule("stated"), silentSeconds: 60 }]);
+    });
+    // The fridge's pauses are too uneven for a rhythm, but only by the one that a stand-in leaves out.
+    const program = join(root, "young/life.mjs");
+    writeFileSync(
+      program,
+      `export default async (simulation) => {
       const site = await simulation.addSite(new URL("tardigrade.yaml", import.meta.url));
       const [fridge, probe] = [site.addMqttDevice("s-fridge"), site.addMqttDevice("stated-probe")];
       simulation.every("20s", () => probe.publish("stated/probe", "1"));
@@ -186,13 +198,14 @@ test("stand-ins get only the patience that the gateway has learnt, also across a
         simulation.after(at * 20_000 + (at > 15 ? 60_000 : 0), () => fridge.publish("s/fridge", "4"));
       return site;
     };`,
-  );
-  await live(program, join(root, "young/data"), "8m");
-  const reasonOf = async (words: string) => (await whatIf(`${words} --no-simulation`)).rows[0]?.reasons[0];
-  expect(await reasonOf("device:s-fridge")).toContain("Nobody is told within 60 min");
-  // A gateway that has just started gives its devices two minutes to connect.
-  expect(await reasonOf("device:stated-probe --within 130s")).toContain("during a restart");
-});
+    );
+    await live(program, join(root, "young/data"), "8m");
+    const reasonOf = async (words: string) => (await whatIf(`${words} --no-simulation`)).rows[0]?.reasons[0];
+    expect(await reasonOf("device:s-fridge")).toContain("Nobody is told within 60 min");
+    // A gateway that has just started gives its devices two minutes to connect.
+    expect(await reasonOf("device:stated-probe --within 130s")).toContain("during a restart");
+  },
+);
 
 test("the README's command prints what the README shows", LONG, async () => {
   const [command = "", ...shown] = blocks("README.md", "console").join("").split("\n…\n");
@@ -210,7 +223,7 @@ test("a site without a receiver is told what to add, after what could not be sim
   expect(await tardi(`what-if brige --config ${file}`)).toContain('no failure "brige". Did you mean bridge?');
 });
 
-test(
+test.runIf(IS_HUNT)(
   "stand-ins from a data folder fail as their devices do, and the folder stays as it is",
   LONG,
   async () => {

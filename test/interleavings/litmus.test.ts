@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The search itself: outcomes of small programs that weak memory allows and forbids, arithmetic as V8 does
  * it, and what is told of a thread that sleeps or spins for ever.

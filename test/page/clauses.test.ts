@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A condition that the rule editor takes apart and puts together again keeps its meaning. */
 
 import { expect, test } from "vitest";

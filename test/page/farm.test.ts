@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** A fish farm's staff use a phone. The boards run their real apps. */
 import { readFileSync } from "node:fs";

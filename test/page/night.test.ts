@@ -1,3 +1,5 @@
+// @module-tag hunt
+// @module-tag release
 // @needs chromium
 /** Somebody is called at night: the page in Chromium, on the real gateway and its alert engine. */
 import { readFileSync } from "node:fs";

@@ -119,41 +119,46 @@ describe("in an empty folder", () => {
     },
     300_000,
   );
-  test("a new project: its tests pass, its types hold, and the oldest Node alone builds it for a Pico", async () => {
-    const cwd = join(folder, "hello");
-    expect(await run(TARDI, ["init", "hello"], { cwd: folder })).toMatchObject({ code: 0 });
-    const tested = await npm(["test"], cwd);
-    expect(tested).toMatchObject({ code: 0, stdout: expect.stringMatching(/1 passed.*pass 2/s) });
-    const tsc = join(ROOT, "node_modules/typescript-native/bin/tsc");
-    for (const part of [".", "test"])
-      expect(await run(process.execPath, [tsc, "-p", part], { cwd })).toMatchObject({ code: 0, stdout: "" });
-    const node = await oldestNode();
-    const alone = (...args: string[]) =>
-      run("env", [`PATH=${cwd}`, node, join(folder, TARDI), ...args, "--board", "pico"], {
-        cwd,
-        whenOut: (text, stop) => text.includes("ready") && stop(),
+  test.runIf(IS_HUNT)(
+    "a new project: its tests pass, its types hold, and the oldest Node alone builds it for a Pico",
+    async () => {
+      const cwd = join(folder, "hello");
+      expect(await run(TARDI, ["init", "hello"], { cwd: folder })).toMatchObject({ code: 0 });
+      const tested = await npm(["test"], cwd);
+      expect(tested).toMatchObject({ code: 0, stdout: expect.stringMatching(/1 passed.*pass 2/s) });
+      const tsc = join(ROOT, "node_modules/typescript-native/bin/tsc");
+      for (const part of [".", "test"])
+        expect(await run(process.execPath, [tsc, "-p", part], { cwd })).toMatchObject({
+          code: 0,
+          stdout: "",
+        });
+      const node = await oldestNode();
+      const alone = (...args: string[]) =>
+        run("env", [`PATH=${cwd}`, node, join(folder, TARDI), ...args, "--board", "pico"], {
+          cwd,
+          whenOut: (text, stop) => text.includes("ready") && stop(),
+        });
+      const built = await alone("build", "app.ts", "--json", "--out", "image");
+      expect(built.code, built.stderr).toBe(0);
+      expect(JSON.parse(built.stdout)).toMatchObject({
+        name: "hello",
+        used: ["commands", "log", "pins", "shadow", "storage", "telemetry"],
+        warnings: [],
       });
-    const built = await alone("build", "app.ts", "--json", "--out", "image");
-    expect(built.code, built.stderr).toBe(0);
-    expect(JSON.parse(built.stdout)).toMatchObject({
-      name: "hello",
-      used: ["commands", "log", "pins", "shadow", "storage", "telemetry"],
-      warnings: [],
-    });
-    // Each of the steps below compiles the app again. cli/develop.test.ts runs an emulated Pico.
-    if (!IS_HUNT) return;
-    expect(await alone("run", "--emulated")).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining("ready"),
-    });
-    // This Node, in another folder and with nothing cached, makes the same file.
-    const elsewhere = join(folder, "some where/else");
-    for (const file of ["app.ts", "app.json"]) cpSync(join(cwd, file), join(elsewhere, file));
-    const bare = [`PATH=${elsewhere}`, `TARDIGRADE_CACHE=${elsewhere}/cache`, process.execPath];
-    const build = [join(folder, TARDI), "build", "app.ts", "--board", "pico", "--out", "image"];
-    const again = await run("env", [...bare, ...build], { cwd: elsewhere });
-    expect(again.code, again.stderr).toBe(0);
-    const digestIn = (home: string) => hash("sha256", readFileSync(join(home, "image/hello-pico.uf2")));
-    expect(digestIn(elsewhere)).toBe(digestIn(cwd));
-  }, 600_000);
+      expect(await alone("run", "--emulated")).toMatchObject({
+        code: 0,
+        stdout: expect.stringContaining("ready"),
+      });
+      // This Node, in another folder and with nothing cached, makes the same file.
+      const elsewhere = join(folder, "some where/else");
+      for (const file of ["app.ts", "app.json"]) cpSync(join(cwd, file), join(elsewhere, file));
+      const bare = [`PATH=${elsewhere}`, `TARDIGRADE_CACHE=${elsewhere}/cache`, process.execPath];
+      const build = [join(folder, TARDI), "build", "app.ts", "--board", "pico", "--out", "image"];
+      const again = await run("env", [...bare, ...build], { cwd: elsewhere });
+      expect(again.code, again.stderr).toBe(0);
+      const digestIn = (home: string) => hash("sha256", readFileSync(join(home, "image/hello-pico.uf2")));
+      expect(digestIn(elsewhere)).toBe(digestIn(cwd));
+    },
+    600_000,
+  );
 });

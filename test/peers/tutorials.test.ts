@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 // @needs avrdude cmake curl namespaces qemu-riscv riscv-gcc socat
 /**
@@ -32,7 +32,7 @@ const GUIDES = ["third-party-devices.md#Connect an Arduino with Firmata", "plugi
   name,
   files: [join(ROOT, "docs/guides", name)],
 }));
-/** Each tutorial starts dozens of processes, or compiles several times. So `--all` has one, and a release has all. */
+/** Each tutorial starts dozens of processes, or compiles several times. So the short form has only one. */
 const tutorials = byTier({
   short: [...OTHERS.filter(({ name }) => name === "pico-sensor.md"), ...GUIDES],
   hunt: [FIRST_PAGES, ...drawVariants([...OTHERS, ...GUIDES])],

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * One vector, four checks, in both languages: decode, encode, round trip, fed byte by byte through frames.
  */

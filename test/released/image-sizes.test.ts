@@ -61,42 +61,44 @@ test.each(IS_HUNT ? (Object.keys(SIZES) as Name[]) : SHORT_TIER)(
   },
 );
 
-test("an app that overflows a Pico's slot is built and released in its smallest form", LONG, async () => {
-  const table = Array.from({ length: 28_000 }, (_, at) => String.fromCharCode(0x4e01 + 2 * (at % 9973))).join(
-    "",
-  );
-  const code = `${SIZE_APPS["a type that can be wrong"].replace("function step", "function report")}
+test.runIf(IS_HUNT)(
+  "an app that overflows a Pico's slot is built and released in its smallest form",
+  LONG,
+  async () => {
+    const table = Array.from({ length: 28_000 }, (_, at) =>
+      String.fromCharCode(0x4e01 + 2 * (at % 9973)),
+    ).join("");
+    const code = `${SIZE_APPS["a type that can be wrong"].replace("function step", "function report")}
     function step(n: number) {
       for (let key = 4; key < 400; key++) names.set(4 + (key & 15), "k" + key);
       console.log("${table}".charCodeAt(n & 255), names.get(19), names.size);
       if (n > 1) report(n);
     }`;
-  const path = write([capacityApp(code)], { ...MANIFEST, heapBytes: 2048 });
-  const app = await buildApp({ path, board: "pico" });
-  expect(app.warnings).toEqual([
-    expect.stringMatching(/smallest form/),
-    expect.stringMatching(/app\.ts:\d+: This value may not be of the type/),
-  ]);
-  const { gateway, clock } = await (await firmwareOf(app, path)).start();
-  await gateway.command("step");
-  await clock.advance(200);
-  expect(gateway.logs()).toEqual([`${table.charCodeAt(1)} k399 16`]);
-  const release = { key: `${path}.pem`, out: `${path}.wasm`, settle: 1, trial: 9 };
-  writeFileSync(release.key, newKeyPem(), { mode: 0o600 });
-  expect((await writeRelease(path, { ...release, board: ["pico"] })).warnings).toEqual(app.warnings);
-  // A release for another processor builds the app again in each form.
-  if (!IS_HUNT) return;
-  const forSlot = (slotBytes: number) => writeRelease(path, { ...release, board: ["rv32imc"], slotBytes });
-  const hosted = await forSlot(68_000);
-  expect(hosted.warnings).toEqual([
-    expect.stringContaining("exceeds a slot of 68000 bytes"),
-    ...app.warnings,
-  ]);
-  expect(hosted.imageBytes.rv32imc).toBeLessThanOrEqual(68_000);
-  await expect(forSlot(32_768)).rejects.toThrow(/takes \d+ bytes on rv32imc, and a slot has 32768/);
-});
+    const path = write([capacityApp(code)], { ...MANIFEST, heapBytes: 2048 });
+    const app = await buildApp({ path, board: "pico" });
+    expect(app.warnings).toEqual([
+      expect.stringMatching(/smallest form/),
+      expect.stringMatching(/app\.ts:\d+: This value may not be of the type/),
+    ]);
+    const { gateway, clock } = await (await firmwareOf(app, path)).start();
+    await gateway.command("step");
+    await clock.advance(200);
+    expect(gateway.logs()).toEqual([`${table.charCodeAt(1)} k399 16`]);
+    const release = { key: `${path}.pem`, out: `${path}.wasm`, settle: 1, trial: 9 };
+    writeFileSync(release.key, newKeyPem(), { mode: 0o600 });
+    expect((await writeRelease(path, { ...release, board: ["pico"] })).warnings).toEqual(app.warnings);
+    const forSlot = (slotBytes: number) => writeRelease(path, { ...release, board: ["rv32imc"], slotBytes });
+    const hosted = await forSlot(68_000);
+    expect(hosted.warnings).toEqual([
+      expect.stringContaining("exceeds a slot of 68000 bytes"),
+      ...app.warnings,
+    ]);
+    expect(hosted.imageBytes.rv32imc).toBeLessThanOrEqual(68_000);
+    await expect(forSlot(32_768)).rejects.toThrow(/takes \d+ bytes on rv32imc, and a slot has 32768/);
+  },
+);
 
-test(
+test.runIf(IS_HUNT)(
   "an app that overflows even then gets the large layout, or fails if it names the classic one",
   LONG,
   async () => {
@@ -116,7 +118,6 @@ test(
     const release = { key: `${path}.pem`, out: `${path}.wasm`, settle: 1, trial: 9, board: ["pico"] };
     writeFileSync(release.key, newKeyPem(), { mode: 0o600 });
     expect((await writeRelease(path, release)).release.boards).toEqual(["pico-large"]);
-    if (!IS_HUNT) return;
     await expect(writeRelease(write(lines, { ...manifest, layout: "classic" }), release)).rejects.toThrow(
       /larger than its slot.*"layout": "large"/,
     );

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the hunt draws, and how it runs and stops its pieces. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -30,6 +30,10 @@ beforeAll(() => {
   const head = 'import { expect, test } from "vitest";\n';
   write("test/page/loud.test.ts", `${head}test("loud", () => void process.stderr.write("noise"));`);
   write("test/page/proxy.test.ts", `// @needs nginx\n${head}test("a", () => {});\ntest("b", () => {});`);
+  write(
+    "test/fuzz/mixed.test.ts",
+    `${head}test("quick", () => {});\ntest("dear", { tags: "slow" }, () => {});`,
+  );
   write("test/chaos/wrong.test.ts", `${head}test("sums", () => expect(1 + 1).toBe(3));`);
   write("bin/git", '#!/bin/sh\nif [ "$1" = rev-parse ]; then echo first; fi');
   const ofRelease = `${["hunt", "release"].map((tag) => `// ${"@module-tag"} ${tag}\n`).join("")}${head}`;
@@ -67,6 +71,12 @@ test("a missing package is skipped and counted, but CI installs it or fails", ()
   expect(readFileSync(aptRan, "utf8")).toMatch(/apt\.ts nginx\n$/);
 });
 
+test("a slow case runs with --all, and when its file is named", () => {
+  expect(npmTest(["fuzz"]).last).toBe("1 passed, 0 failed, 1 skipped");
+  expect(npmTest(["--all", "fuzz"]).last).toBe("2 passed, 0 failed, 0 skipped");
+  expect(npmTest(["test/fuzz/mixed.test.ts"]).last).toBe("2 passed, 0 failed, 0 skipped");
+});
+
 test("a quiet run still shows why a test has failed", () => {
   const errors = join(root, "errors.json");
   const { output, ...result } = npmTest(["chaos"], { TARDIGRADE_ERRORS: errors });
@@ -83,5 +93,7 @@ test("the release's tier runs all variants, and continues with the files that ha
   expect(skipping.output).toContain("moody\n  A release may skip no test.");
   expect(release("rejects")).toMatchObject({ status: 1, last: "1 passed, 1 failed, 0 skipped" });
   expect(release("well")).toMatchObject({ status: 0, last: "1 passed, 0 failed, 0 skipped" });
-  expect(release("well").output).toContain("2 of 2 files have passed on this commit already.");
+  expect(release("well").output).toContain("2 of 2 files have passed with these sources already.");
+  write("test/released/moody.test.ts", `${readFileSync(join(root, "test/released/moody.test.ts"))}\n`);
+  expect(release("well").last).toBe("1 passed, 0 failed, 0 skipped");
 });

@@ -65,7 +65,7 @@ test("a misspelt tag is refused, also in a file with the line ends of Windows", 
 
 test("parts and paths choose files, and the other arguments go to Vitest", () => {
   const plan = planOf(["chaos", "--all", "./test/protocols/crc.test.ts", "-t", "store"]);
-  expect(plan).toMatchObject({ tier: "all", hasChecks: false, vitestArgs: ["-t", "store"] });
+  expect(plan).toMatchObject({ tier: "all", isWhole: false, vitestArgs: ["-t", "store"] });
   expect(new Set(plan.files.map(({ path }) => partOf(path)))).toEqual(new Set(["chaos", "core"]));
   expect(pathsOf("peers/fleet.test")).toEqual(["test/peers/fleet.test.ts"]);
   expect(() => pathsOf("store", "stroe")).toThrow('"stroe" is neither a part nor');

@@ -7,7 +7,7 @@
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
 import type { Reporter, TestCase, TestModule, Vitest } from "vitest/node";
-import { Journal } from "../../scripts/testing/journal.ts";
+import { Journal, unchangedSources } from "../../scripts/testing/journal.ts";
 import { journalNameOf } from "../../scripts/testing/test-plan.ts";
 import { IS_RELEASE } from "./tier.ts";
 
@@ -23,7 +23,7 @@ export default class RunSummary implements Reporter {
   #printedMs = this.#startedMs;
   #files = 0;
   #ended = 0;
-  readonly #journal = TARDIGRADE_JOURNAL ? new Journal(TARDIGRADE_JOURNAL) : undefined;
+  readonly #journal = TARDIGRADE_JOURNAL ? new Journal(TARDIGRADE_JOURNAL, unchangedSources) : undefined;
   #vitest: Vitest | undefined;
   /** A cancelled run skips the remaining tests, so their files look as if they had passed. */
   #isCancelled = false;

@@ -6,6 +6,8 @@ export const V8_FLAGS = [
   "--initial-old-space-size=512",
   // Every core is busy: helpers of the collector would only wait for each other.
   "--single-threaded-gc",
+  // A worker that waits for a process would seem idle, and collect its whole heap twice.
+  "--no-memory-reducer",
   // What a file has compiled, a later one needs again.
   "--no-flush-bytecode",
   // On the 10 MB of the compiler's WebAssembly these cost more than they gain.

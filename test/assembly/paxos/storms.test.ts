@@ -37,28 +37,32 @@ describe.each(["paxos", "fast-paxos"] as const)("%s", (name) => {
   );
 });
 
-test("a message that is cut short or has bytes changed is refused or taken, and never traps", () => {
-  const random = seededRandom(1);
-  const flights: Flight[] = [];
-  for (let seed = 1; flights.length < 100; seed += 1) flights.push(...storm(seed, { isFast: true }).flights);
-  const outcomes = { refused: 0, taken: 0 };
-  for (let life = 0; life < byTier({ short: 30, hunt: 100 }); life += 1) {
-    const stage = new Stage({ nodes: 7, isFast: true });
-    for (const { to, message } of flights) {
-      const { node } = stage.seat(to);
-      const bent = message.slice(0, random.chance(0.1) ? random.below(message.length) : undefined);
-      for (let count = random.below(3); count >= 0; count -= 1)
-        bent[random.below(message.length)] = random.below(256);
-      try {
-        node?.step(bent, 0);
-        outcomes.taken += 1;
-      } catch (error) {
-        if (!isTardigradeError(error) || error.code !== "RAFT_MESSAGE") throw error;
-        outcomes.refused += 1;
+test.runIf(IS_HUNT)(
+  "a message that is cut short or has bytes changed is refused or taken, and never traps",
+  () => {
+    const random = seededRandom(1);
+    const flights: Flight[] = [];
+    for (let seed = 1; flights.length < 100; seed += 1)
+      flights.push(...storm(seed, { isFast: true }).flights);
+    const outcomes = { refused: 0, taken: 0 };
+    for (let life = 0; life < byTier({ short: 30, hunt: 100 }); life += 1) {
+      const stage = new Stage({ nodes: 7, isFast: true });
+      for (const { to, message } of flights) {
+        const { node } = stage.seat(to);
+        const bent = message.slice(0, random.chance(0.1) ? random.below(message.length) : undefined);
+        for (let count = random.below(3); count >= 0; count -= 1)
+          bent[random.below(message.length)] = random.below(256);
+        try {
+          node?.step(bent, 0);
+          outcomes.taken += 1;
+        } catch (error) {
+          if (!isTardigradeError(error) || error.code !== "RAFT_MESSAGE") throw error;
+          outcomes.refused += 1;
+        }
+        node?.flush();
+        node?.takeMessages(() => undefined);
       }
-      node?.flush();
-      node?.takeMessages(() => undefined);
     }
-  }
-  expect(Math.min(outcomes.refused, outcomes.taken)).toBeGreaterThan(1000);
-});
+    expect(Math.min(outcomes.refused, outcomes.taken)).toBeGreaterThan(1000);
+  },
+);

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** PBFT with honest replicas that are slower than its timeout, in steps of 10 ms. */
 import { expect, test } from "vitest";
 import { Replica, requestOf, TIMES } from "../../support/pbft/replica.ts";

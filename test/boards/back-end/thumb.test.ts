@@ -14,7 +14,7 @@ describe("code that is shortened to fit its slot", () => {
   wasmCoreSuite((wasm, arenaBytes) => loadModule(wasm, arenaBytes, 0));
 });
 
-describe("short code", () => shortCodeSuite(loadModule, 270));
+describe("short code", { tags: "slow" }, () => shortCodeSuite(loadModule, 270));
 
 // relocatable.test.ts runs the same back end in QEMU, so this also checks our emulation of Thumb-2.
 describe("Thumb-2 on a Pico 2", () => {

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** A build for a debugger keeps its variables longer, and must still compute the same. */
 import { expect, test } from "vitest";

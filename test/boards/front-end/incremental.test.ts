@@ -33,16 +33,20 @@ export function setup() {
   return app;
 }
 
-test.each(SEEDS)("random edits give what a whole build gives, with seed %i", SLOW, async (seed) => {
-  using app = new EditedApp();
-  const kept: Kept[] = [];
-  for (const files of editedVersions(seed, EDITS)) {
-    kept.push(await app.save(files));
-    const hasMistake = /note\(;|missing|count = '/.test(Object.values(files).join());
-    expect(app.outcome).toMatch(hasMistake ? /\.ts:\d+:\d+ / : /tank\.ts:\d+.*burst/);
-  }
-  expect(kept.filter((one) => one === "code").length).toBeGreaterThan(EDITS / 4);
-});
+test.runIf(IS_HUNT).each(SEEDS)(
+  "random edits give what a whole build gives, with seed %i",
+  SLOW,
+  async (seed) => {
+    using app = new EditedApp();
+    const kept: Kept[] = [];
+    for (const files of editedVersions(seed, EDITS)) {
+      kept.push(await app.save(files));
+      const hasMistake = /note\(;|missing|count = '/.test(Object.values(files).join());
+      expect(app.outcome).toMatch(hasMistake ? /\.ts:\d+:\d+ / : /tank\.ts:\d+.*burst/);
+    }
+    expect(kept.filter((one) => one === "code").length).toBeGreaterThan(EDITS / 4);
+  },
+);
 
 test.runIf(IS_HUNT).each(
   drawVariants(

@@ -21,8 +21,11 @@ const PROGRAMS = {
   fractions: 20,
 };
 const LONG = { timeout: 300_000 };
+const SUBJECTS = SUBJECT_NAMES.filter(
+  (name) => IS_HUNT || ["integers", "elements", "objects"].includes(name),
+);
 
-describe.each(SUBJECT_NAMES)("random programs about %s", (subject) => {
+describe.each(SUBJECTS)("random programs about %s", (subject) => {
   // A string keeps its spare room only until the next collection.
   test.each(SEEDS)("show what Node shows, with seed %i", LONG, async (seed) => {
     for (const collectsAlways of subject === "texts" || subject === "characters" ? [true, false] : [true]) {

@@ -1,10 +1,12 @@
 // @module-tag slow
+// @module-tag release
 /** Whole numbers stay quick wherever they come from. Emulated cycles are exact, so they can be compared. */
 import { beforeAll, describe, expect, test } from "vitest";
 import { EmulatedPico, pico } from "../../../bench/firmware/emulated-pico.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { buildNative } from "../../../boards/toolchain/image/image.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const TIMEOUT_MS = 240_000;
 const MANIFEST = { language: "typescript", capabilities: ["commands"] };
@@ -72,22 +74,26 @@ describe("a loop on the Pico", () => {
   });
 });
 
-test("an app that has no room for the quick code is built without it", { timeout: TIMEOUT_MS }, async () => {
-  const loops = Array.from(
-    { length: 24 },
-    (_, at) => `for (let i = 0; i < n; i++) sum = sum * n - i + ${at};`,
-  );
-  const source = `import { onCommand } from "tardigrade/firmware";
+test.runIf(IS_HUNT)(
+  "an app that has no room for the quick code is built without it",
+  { timeout: TIMEOUT_MS },
+  async () => {
+    const loops = Array.from(
+      { length: 24 },
+      (_, at) => `for (let i = 0; i < n; i++) sum = sum * n - i + ${at};`,
+    );
+    const source = `import { onCommand } from "tardigrade/firmware";
 const ballast = "${"€".repeat(27_000)}";
 export function setup() {
   onCommand("run", (args) => { const n = args.number("n", 0); let sum = 0; ${loops.join("\n")} args.answer(sum + ballast.charCodeAt(n)); });
 }`;
-  const path = write([source], MANIFEST);
-  const bytesFor = async (options: Omit<Parameters<typeof buildApp>[0], "path">) =>
-    (await buildApp({ path, ...options })).wasm.length;
-  const smallBytes = await bytesFor({ board: "virtual", savesFlash: true });
-  expect(await bytesFor({ board: "virtual" })).toBeGreaterThan(smallBytes);
-  expect(await bytesFor({ board: "pico" })).toBe(smallBytes);
-  expect(await bytesFor({ board: "virtual", releasedFor: "pico" })).toBe(smallBytes);
-  expect((await buildNative(pico(), await buildApp({ path, board: "pico" }))).app.warnings).toEqual([]);
-});
+    const path = write([source], MANIFEST);
+    const bytesFor = async (options: Omit<Parameters<typeof buildApp>[0], "path">) =>
+      (await buildApp({ path, ...options })).wasm.length;
+    const smallBytes = await bytesFor({ board: "virtual", savesFlash: true });
+    expect(await bytesFor({ board: "virtual" })).toBeGreaterThan(smallBytes);
+    expect(await bytesFor({ board: "pico" })).toBe(smallBytes);
+    expect(await bytesFor({ board: "virtual", releasedFor: "pico" })).toBe(smallBytes);
+    expect((await buildNative(pico(), await buildApp({ path, board: "pico" }))).app.warnings).toEqual([]);
+  },
+);

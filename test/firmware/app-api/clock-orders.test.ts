@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @module-tag long
 // @module-tag release
 /** The long orders of clock-steps.test.ts, and the same board with a real gateway and on an emulated Pico. */

@@ -56,7 +56,9 @@ describe.for(["esp32-c3", "pico"])("%s", async (name) => {
     expect(causes()).toEqual([START, 3, 3]);
   });
 
-  test("an alarm after a long outage connects at once, although an earlier one has failed", async () => {
+  test("an alarm after a long outage connects at once, although an earlier one has failed", {
+    tags: "slow",
+  }, async () => {
     const { board, float, clock, does, causes } = await started();
     const lift = async () => {
       does("alarm");

@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** One source file with all policies decides the same in Node.js, on a virtual board and on an emulated Pico. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -70,7 +70,9 @@ async function start() {
   return { ...run, wake, crash };
 }
 
-test("the app's memory, filters, dead bands and policies go on, and their times run on", async () => {
+test("the app's memory, filters, dead bands and policies go on, and their times run on", {
+  tags: "slow",
+}, async () => {
   const { gateway, wake } = await start();
   await wake(USUAL, 7);
   expect(gateway.values("wakes")).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
@@ -92,7 +94,7 @@ test("a total is written every six hours, and a flat battery costs no more than 
   expect([gateway.latest("total"), gateway.latest("wakes")]).toEqual([80, 1]);
 });
 
-test("after an exception, the app goes on from its last power-down", async () => {
+test("after an exception, the app goes on from its last power-down", { tags: "slow" }, async () => {
   const { gateway, wake, crash } = await start();
   await wake(USUAL, 2);
   await crash(THROWS);
@@ -100,14 +102,16 @@ test("after an exception, the app goes on from its last power-down", async () =>
   expect(gateway.values("total")).toEqual([10, 20, 30, 40]);
 });
 
-test("an exception does not undo the setting of a total, even to the value that the flash has", async () => {
+test("an exception does not undo the setting of a total, even to the value that the flash has", {
+  tags: "slow",
+}, async () => {
   const { gateway, wake, crash } = await start();
   await wake(USUAL, 2);
   await crash(RESETS_TOTAL);
   expect(gateway.values("total")).toEqual([10, 20, 30, 20]);
 });
 
-test("the memory outlasts a reset in a wake-up", async () => {
+test("the memory outlasts a reset in a wake-up", { tags: "slow" }, async () => {
   const { board, gateway, clock, wake } = await start();
   await wake(USUAL, 2);
   await wake(STAYS_AWAKE);
@@ -116,7 +120,9 @@ test("the memory outlasts a reset in a wake-up", async () => {
   expect(gateway.values("wakes")).toEqual([1, 2, 3, 3, 3]);
 });
 
-test("a restart by command, like an update, saves the totals and forgets the rest", async () => {
+test("a restart by command, like an update, saves the totals and forgets the rest", {
+  tags: "slow",
+}, async () => {
   const { gateway, clock, wake } = await start();
   await wake(USUAL, 2);
   await wake(STAYS_AWAKE);
@@ -125,7 +131,7 @@ test("a restart by command, like an update, saves the totals and forgets the res
   expect(["wakes", "total", "saved"].map((name) => gateway.latest(name))).toEqual([1, 40, 30]);
 });
 
-test("after a power-down of unknown length, only what has times starts again", async () => {
+test("after a power-down of unknown length, only what has times starts again", { tags: "slow" }, async () => {
   const { board, gateway, clock, wake } = await start();
   await wake(USUAL, 2);
   await board.reset();
@@ -134,7 +140,7 @@ test("after a power-down of unknown length, only what has times starts again", a
   expect(names.map((name) => gateway.latest(name))).toEqual([4, 40, 9, 0, 1]);
 });
 
-test("a full outbox leaves the memory alone", async () => {
+test("a full outbox leaves the memory alone", { tags: "slow" }, async () => {
   const { gateway, wake, crash } = await start();
   await wake(USUAL, 2);
   await crash(FLOODS);
@@ -142,7 +148,9 @@ test("a full outbox leaves the memory alone", async () => {
   expect([gateway.latest("wakes"), gateway.latest("total")]).toEqual([4, 40]);
 });
 
-test("in light sleep too, an exception leaves the memory of the last good wake-up", async () => {
+test("in light sleep too, an exception leaves the memory of the last good wake-up", {
+  tags: "slow",
+}, async () => {
   const firmware = await quickFirmware(
     write(`const memory = retained({ wakes: 0 }), wakes = metric("wakes", ""), order = new Analog(0);
 export function setup() {

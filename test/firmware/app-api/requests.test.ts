@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { OnceFlash } from "../../support/boards/once-flash.ts";
-import { seedsByTier } from "../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../support/tier.ts";
 import { quickFirmware } from "../../support/typescript/drafts.ts";
 
 const app = await quickFirmware("test/fixtures/apps/every-request/app.ts");
@@ -53,7 +53,7 @@ async function start(seed = 1) {
   };
 }
 
-test.each(seedsByTier({ short: 1, hunt: 12 }))(
+test.runIf(IS_HUNT).each(seedsByTier({ short: 1, hunt: 12 }))(
   "calls in random order lose nothing, seed %i",
   SLOW,
   async (seed) => {

@@ -1,3 +1,5 @@
+// @module-tag hunt
+// @module-tag release
 // @needs gcc
 /** A component uses the flash that its port gives for data, although the app asks for nothing. */
 import { expect, test } from "vitest";

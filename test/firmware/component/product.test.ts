@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @module-tag long
 // @module-tag release
 // @needs arm-gcc qemu-arm

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @module-tag release
 // @needs arm-gcc
 /** The sizes that the export prints are those that the linker finds. */

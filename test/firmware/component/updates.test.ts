@@ -164,14 +164,18 @@ test(
   },
 );
 
-test("a program that is flashed with another key runs its own app, and trusts that key", SLOW, async () => {
-  await using before = await UpdatedHost.open("rv32imc");
-  await before.update(await updateOf("rv32imc", 5));
-  await using host = await UpdatedHost.open("rv32imc", OTHER_KEY.publicKey);
-  expect(await host.bootFrom(before.flash())).toBe("1.0.0");
-  expect(await host.update(await updateOf("rv32imc", 6))).toBe("UPDATE_SIGNATURE");
-  expect(await host.update(await updateOf("rv32imc", 2, { key: OTHER_KEY }))).toBe("1.2.0");
-});
+test.runIf(IS_HUNT)(
+  "a program that is flashed with another key runs its own app, and trusts that key",
+  SLOW,
+  async () => {
+    await using before = await UpdatedHost.open("rv32imc");
+    await before.update(await updateOf("rv32imc", 5));
+    await using host = await UpdatedHost.open("rv32imc", OTHER_KEY.publicKey);
+    expect(await host.bootFrom(before.flash())).toBe("1.0.0");
+    expect(await host.update(await updateOf("rv32imc", 6))).toBe("UPDATE_SIGNATURE");
+    expect(await host.update(await updateOf("rv32imc", 2, { key: OTHER_KEY }))).toBe("1.2.0");
+  },
+);
 
 test.for(drawVariants(["rv32imc", "cortex-m3"] as const))(
   "on %s, a power cut before or in any flash operation leaves a whole app",

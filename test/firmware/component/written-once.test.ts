@@ -1,3 +1,5 @@
+// @module-tag hunt
+// @module-tag release
 // @needs gcc
 /** A component keeps its values on flash with ECC, whatever its units and pages are, and also with only a journal. */
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** Each way in which an emulated Pico can stop gives one right record at a real gateway. */
 import { describe, expect, test } from "vitest";

@@ -61,7 +61,9 @@ const valuesIn = (messages: Message[]): number[] =>
 const errorsIn = (messages: Message[]) => messages.filter((one) => one.kind === "error");
 const sorted = (values: number[]): number[] => values.toSorted((a, b) => a - b);
 
-test("nothing is written while the link is up, and current readings overtake the backlog", async () => {
+test("nothing is written while the link is up, and current readings overtake the backlog", {
+  tags: "slow",
+}, async () => {
   const world = await new Logger(1, { syncMs: 20 }).begin();
   await world.clock.advance(2000);
   const { writes } = world;
@@ -117,7 +119,7 @@ test("a board that crashes even without its app reaches its gateway, and keeps i
   expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()]);
 });
 
-test("every value and every time is kept exactly", async () => {
+test("every value and every time is kept exactly", { tags: "slow" }, async () => {
   const random = seededRandom(seedOr(3));
   const special = [0, -0, Number.NaN, Number.POSITIVE_INFINITY, 5e-324, 1e12, -1e12 + 1, 2 ** 53, 0.1 + 0.2];
   const kinds = [
@@ -165,7 +167,9 @@ test("every value and every time is kept exactly", async () => {
     ).toEqual(batch.readings.map(({ metric }) => nameOf(metric)));
 });
 
-test("with a clock chip, the readings of 40 boots have their true times and their own names", async () => {
+test("with a clock chip, the readings of 40 boots have their true times and their own names", {
+  tags: "slow",
+}, async () => {
   const world = await Object.assign(new Logger(), { hasClock: true }).begin();
   for (let boot = 0; boot < 40; boot += 1) {
     await world.offline(9000);
@@ -208,7 +212,9 @@ test("without a clock, times between power cuts are estimated, and the board rep
   expect(errorMs).toBeLessThan(40_000);
 });
 
-test("resets, lost acknowledgements and a link that keeps failing neither lose nor repeat a message", async () => {
+test("resets, lost acknowledgements and a link that keeps failing neither lose nor repeat a message", {
+  tags: "slow",
+}, async () => {
   const world = await new Logger(2, {
     syncMs: 20,
     dropProbability: 0.02,
@@ -267,7 +273,9 @@ test.each([
   expect([firstMs - fromMs, toMs - lastMs].filter((ms) => !(ms >= 0 && ms <= given.slackMs))).toEqual([]);
 });
 
-test("a full backlog of earlier firmware, which states no period, raises the alert too", async () => {
+test("a full backlog of earlier firmware, which states no period, raises the alert too", {
+  tags: "slow",
+}, async () => {
   const world = await new Logger().begin(3 * 4096);
   const plain = (message: Message): Message => {
     if (message.kind !== "drop") return message;

@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** How much the backlog holds, and how long its flash lasts. */
 import { expect, test } from "vitest";
 import { dataRegions } from "../../../boards/definitions/definition.ts";

@@ -1,8 +1,8 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /**
- * The same as first-apps.test.ts, with the machine code and the flash of an emulated Pico. `--all` runs the cheaper app
- * for an hour.
+ * The same as first-apps.test.ts, with the machine code and the flash of an emulated Pico. The short form runs the
+ * cheaper app for an hour.
  */
 import { test } from "vitest";
 import { FIRST_APPS, judgeOfDayOffline } from "../../support/boards/day-offline.ts";

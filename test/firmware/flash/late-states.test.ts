@@ -85,7 +85,7 @@ test("the history follows a restart during an outage, and ends with the present 
   expect((await changes("door")).map(({ value }) => value)).toEqual([false, true, false, true, false]);
 });
 
-test("a number that changes every second is kept once a minute", LONG, async () => {
+test("a number that changes every second is kept once a minute", { ...LONG, tags: "slow" }, async () => {
   const { site, board, pass, door, changes } = await open();
   const end = site.inject("network outage", { at: board });
   await door(true, "60m", 1);
@@ -98,7 +98,7 @@ test("a number that changes every second is kept once a minute", LONG, async () 
   expect(counts.at(-1)?.value).toBe(3600);
 });
 
-test("a rule reports a door that was open during an outage", LONG, async () => {
+test("a rule reports a door that was open during an outage", { ...LONG, tags: "slow" }, async () => {
   const { site, board, pass, door } = await open(`alerts:
   rules:
     - { name: door-open, state: door, equals: true, forSeconds: 600 }

@@ -93,7 +93,9 @@ test("a fast state has an alert and a gap for an outage, and neither while the l
   expect(world.judge("slow")).toBe(0);
 });
 
-test("a short outage raises nothing if the reports have all changes that the board has skipped", async () => {
+test("a short outage raises nothing if the reports have all changes that the board has skipped", {
+  tags: "slow",
+}, async () => {
   const world = await new Counters().begin({ dial: (second) => second < 40 || second % 20 === 0 });
   await world.clock.advance(125_000);
   for (let outage = 0; outage < 3; outage += 1) {
@@ -126,6 +128,7 @@ test("a state is unknown where a full backlog has dropped its changes", async ()
 
 test.each(seedsByTier({ short: 1, hunt: 40 }))(
   "random outages invent no value, with seed %i",
+  { tags: "slow" },
   async (seed) => {
     const random = seededRandom(seed);
     const states = Object.fromEntries(

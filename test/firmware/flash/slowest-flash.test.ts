@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** Long work on a Pico's flash, when each erase takes the data sheet's 400 ms and each page its 3 ms. */
 import { expect, test } from "vitest";
 import { inLayout } from "../../../boards/definitions/layouts.ts";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** The backlog on flash that is written once, with a power cut at each of its operations. */
 import assert from "node:assert/strict";

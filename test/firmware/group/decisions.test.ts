@@ -57,7 +57,9 @@ test("a decision waits with an open alert for as long as the majority is lost, a
   ]);
 });
 
-test("a board that returns does not bring back a decision that the group has since replaced", async () => {
+test("a board that returns does not bring back a decision that the group has since replaced", {
+  tags: "slow",
+}, async () => {
   const station = await openStation(app);
   const { simulation } = station;
   const restore = station.cutPower(3);
@@ -70,7 +72,7 @@ test("a board that returns does not bring back a decision that the group has sin
   expect([station.reported("level"), station.alerts()]).toEqual([[30, 30, 30], []]);
 });
 
-test("each board credits a change to its author", async () => {
+test("each board credits a change to its author", { tags: "slow" }, async () => {
   const { simulation, site, command } = await openStation(app);
   const authors = async () => {
     await simulation.pass("5s");
@@ -89,7 +91,7 @@ test("each board credits a change to its author", async () => {
   expect(await authors()).toEqual(["40 the group confirmed", "40 the group confirmed", ""]);
 });
 
-test("a restart does not give a board its share of the changes again", async () => {
+test("a restart does not give a board its share of the changes again", { tags: "slow" }, async () => {
   const { simulation, command, cutPower, set, reported } = await openStation(app);
   const changesOf = async (): Promise<number> => {
     let count = 0;

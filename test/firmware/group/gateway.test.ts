@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** The example's group at a real gateway, which shows its members, warns of its risks, and updates it. */
 import { expect, test } from "vitest";
 import type { Relay } from "../../../host/exports/testing.ts";
@@ -7,6 +8,7 @@ import { loadApp } from "../../../host/simulation/tools/site/devices/board.ts";
 import { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
 import { worldOfTest } from "../../support/automations/site.ts";
 import { openStation, stationApp } from "../../support/group/station.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 type Parts = { pump: Relay; flow: { hertz: number } };
 const APP = new URL("../../../firmware/apps/pump-group/app.ts", import.meta.url);
@@ -125,19 +127,22 @@ test("a wire that is never open for long raises an alert that names its board", 
   expect([alerts(), running()]).toEqual([["GROUP_UNSTABLE: Board 1 (b-1) keeps dropping off the line."], 1]);
 });
 
-test("leases that are lost again and again raise an alert, which ends an hour later", async () => {
-  const { simulation, site, alerts } = await openStation(stationApp());
-  const unstable = () => alerts().flatMap(({ code, cause }) => (code === "GROUP_UNSTABLE" ? cause : []));
-  for (let gap = 0; gap < 3; gap += 1) {
-    expect(unstable()).toEqual([]);
-    site.inject("freeze", { at: "node-1", for: "2500ms" });
-    await simulation.pass("40s");
-  }
-  expect(unstable()).toEqual([expect.stringContaining("has lost its majority several times")]);
-  await simulation.until(() => unstable().length === 0, "62m");
-});
+test.runIf(IS_HUNT)(
+  "leases that are lost again and again raise an alert, which ends an hour later",
+  async () => {
+    const { simulation, site, alerts } = await openStation(stationApp());
+    const unstable = () => alerts().flatMap(({ code, cause }) => (code === "GROUP_UNSTABLE" ? cause : []));
+    for (let gap = 0; gap < 3; gap += 1) {
+      expect(unstable()).toEqual([]);
+      site.inject("freeze", { at: "node-1", for: "2500ms" });
+      await simulation.pass("40s");
+    }
+    expect(unstable()).toEqual([expect.stringContaining("has lost its majority several times")]);
+    await simulation.until(() => unstable().length === 0, "62m");
+  },
+);
 
-test("a release whose board does not find its group again fails its trial", async () => {
+test.runIf(IS_HUNT)("a release whose board does not find its group again fails its trial", async () => {
   const { simulation, site, group, running, reported } = await openStation(stationApp({ topic: "other" }));
   await group.update("2.0.0", stationApp());
   const versions = () => site.gateway.devices().map(({ version }) => version);
@@ -151,7 +156,7 @@ test("a release whose board does not find its group again fails its trial", asyn
   ]);
 });
 
-test("a board whose app does not accept the group's value raises an alert", async () => {
+test.runIf(IS_HUNT)("a board whose app does not accept the group's value raises an alert", async () => {
   const { simulation, group, set, alerts } = await openStation(stationApp());
   const causes = () => alerts().flatMap(({ code, cause }) => (code === "GROUP_DISAGREES" ? cause : []));
   await group.boards[2]?.replace({ app: stationApp({ levelMax: 50 }) });

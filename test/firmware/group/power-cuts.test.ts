@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** Cuts a board's power at each of its writes to flash, during an election, a change and a replacement. */
 import { deepEqual, ok } from "node:assert/strict";

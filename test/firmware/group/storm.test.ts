@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** Groups of virtual boards under seeded faults. The hunt draws about 400 of them. */
 import { expect, test } from "vitest";

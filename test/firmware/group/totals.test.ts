@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** Every board adds to eight totals. The hunt and a release add a group of five, and a release watches for a week. */
 import { ok } from "node:assert/strict";

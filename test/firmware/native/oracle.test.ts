@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs arm-gcc gcc
 /**
  * The oracle: what runs in Node decides what native code must do. The greenhouse, given the same readings,

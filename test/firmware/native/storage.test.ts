@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /**
  * Stored numbers in the emulated Pico's flash: wear, pulses during an erase, power cuts while sectors change.
  */

@@ -66,7 +66,9 @@ test("a trap in setup() has a recording, although the app stays stopped", async 
   expect(outcome.replay.callbacks.map(({ name }) => name)).toEqual(["start", "setup"]);
 });
 
-test("a gateway with a full disk leaves the recording on the board, and fetches it later", async () => {
+test("a gateway with a full disk leaves the recording on the board, and fetches it later", {
+  tags: "slow",
+}, async () => {
   const world = await open();
   const { disk } = world;
   disk.capacityBytes = disk.usedBytes + 100;
@@ -124,7 +126,9 @@ test("a power cut at any write of a recording costs no reading, and gives no dam
   }
 });
 
-test("recordings work on flash that is written once, also after a power cut in the middle of one", async () => {
+test("recordings work on flash that is written once, also after a power cut in the middle of one", {
+  tags: "slow",
+}, async () => {
   const dataFlash = new OnceFlash({ unit: 32, storageSectors: 2, backlogSectors: 12 });
   let left = Number.POSITIVE_INFINITY;
   const world = await open({ dataFlash, onFlashWrite: () => (--left === 0 ? "cut-during" : undefined) });
@@ -170,7 +174,9 @@ test("a recording that the backlog erases raises an alert, and its crash says so
   expect(crashesOf(world)).toMatchObject([{ isRecordingDropped: true }]);
 });
 
-test("of three crashes in an outage, the first has a recording, and the others say that theirs is dropped", async () => {
+test("of three crashes in an outage, the first has a recording, and the others say that theirs is dropped", {
+  tags: "slow",
+}, async () => {
   const world = await open();
   world.line.unplug();
   for (const level of [OVERRUNS, RECURSES, POLLS]) await choose(world, level, 30_000);
@@ -186,7 +192,9 @@ test("of three crashes in an outage, the first has a recording, and the others s
   expect(discardedBy(world)).toMatch(/has dropped 2 recordings from \d{4}-.* to /);
 });
 
-test("a recording follows the readings of an outage, and outlasts a crash of the gateway", async () => {
+test("a recording follows the readings of an outage, and outlasts a crash of the gateway", {
+  tags: "slow",
+}, async () => {
   const world = await open();
   const { line, clock } = world;
   await clock.advance(60_000);

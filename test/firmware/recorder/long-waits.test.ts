@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** The cases of life.test.ts in which a board runs for minutes or an hour. */
 import { expect, test } from "vitest";
 import { builtApp } from "../../support/boards/board-rig.ts";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** Bugs crash an emulated Pico after a while. A real gateway gets each recording, which then replays to the same place. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";

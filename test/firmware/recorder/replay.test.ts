@@ -64,7 +64,7 @@ test("a damaged, shortened or foreign recording is refused with its reason", asy
   );
 });
 
-test("random damage behind a right checksum gives a replay or a refusal", async () => {
+test("random damage behind a right checksum gives a replay or a refusal", { tags: "slow" }, async () => {
   const random = seededRandom(1);
   for (let round = 0; round < 40; round += 1) {
     const at = RECORDING_HEADER_BYTES + (random.u32() % (body.length - RECORDING_HEADER_BYTES));

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @needs cmake qemu-riscv riscv-gcc
 /** A random app runs as our compiler's RISC-V code in QEMU, and its recording replays exactly. */
 import { rmSync } from "node:fs";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /**
  * A base in the field outlives many a gateway. The folder `released` holds what each release's toolchain
  * built: `system.wasm`, and the whole flash of a Pico (loader, base, and the app test/fixtures/apps/updated,
@@ -18,6 +19,7 @@ import { builtApp } from "../../support/boards/board-rig.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 import { moduleOf } from "../../support/gateway/plugins.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { KEY, APP as UPDATED_APP, updateOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -109,23 +111,29 @@ test("a Pico that was flashed with 0.2.0 takes an update from today's toolchain,
   expect(accountOf(await world.records(), DEVICE)).toMatchObject({ gaps: 0, twice: [] });
 });
 
-test("a release that 0.2.0 has signed still gives the signed image, which a Pico installs", async () => {
-  const file = gunzipSync(released("release-0.2.0.wasm.gz"));
-  expect(await prepareUpdate(file, "virtual")).toMatchObject({ sequence: 5 });
-  const world = await UpdateWorld.withPico();
-  expect(await world.update(await prepareUpdate(file, "pico"))).toBe("confirmed");
-});
+test.runIf(IS_HUNT)(
+  "a release that 0.2.0 has signed still gives the signed image, which a Pico installs",
+  async () => {
+    const file = gunzipSync(released("release-0.2.0.wasm.gz"));
+    expect(await prepareUpdate(file, "virtual")).toMatchObject({ sequence: 5 });
+    const world = await UpdateWorld.withPico();
+    expect(await world.update(await prepareUpdate(file, "pico"))).toBe("confirmed");
+  },
+);
 
-test("a Pico that was flashed with 0.5.0 takes a revision's build, and then refuses another's", async () => {
-  const world = await UpdateWorld.withPico({ flash: gunzipSync(released("pico-flash-0.5.0.bin.gz")) });
-  const app = await builtApp(UPDATED_APP);
-  const send = async (sequence: number, revision: string) => {
-    const manifest = { ...app.manifest, version: `1.${sequence}.0` };
-    const builds = ["a", "b"].map((one) => ({ ...app, manifest: { ...manifest, revision: one } }));
-    const terms = { key: KEY, sequence, boards: ["pico"], settleMs: 100, trialMs: 5000 };
-    return world.update(await prepareUpdate(await makeRelease(builds, terms), "pico", { revision }));
-  };
-  expect(await send(6, "b")).toBe("confirmed");
-  expect(world.gateway.device(DEVICE)).toMatchObject({ version: "1.6.0", revision: "b" });
-  expect(await send(7, "a")).toBe("refused UPDATE_REVISION");
-});
+test.runIf(IS_HUNT)(
+  "a Pico that was flashed with 0.5.0 takes a revision's build, and then refuses another's",
+  async () => {
+    const world = await UpdateWorld.withPico({ flash: gunzipSync(released("pico-flash-0.5.0.bin.gz")) });
+    const app = await builtApp(UPDATED_APP);
+    const send = async (sequence: number, revision: string) => {
+      const manifest = { ...app.manifest, version: `1.${sequence}.0` };
+      const builds = ["a", "b"].map((one) => ({ ...app, manifest: { ...manifest, revision: one } }));
+      const terms = { key: KEY, sequence, boards: ["pico"], settleMs: 100, trialMs: 5000 };
+      return world.update(await prepareUpdate(await makeRelease(builds, terms), "pico", { revision }));
+    };
+    expect(await send(6, "b")).toBe("confirmed");
+    expect(world.gateway.device(DEVICE)).toMatchObject({ version: "1.6.0", revision: "b" });
+    expect(await send(7, "a")).toBe("refused UPDATE_REVISION");
+  },
+);

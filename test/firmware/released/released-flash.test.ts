@@ -47,6 +47,8 @@ async function expectBacklog(world: UpdateWorld): Promise<void> {
 }
 
 describe.each(VERSIONS)("version %s", (version) => {
+  // For the costly tests, the short form has the oldest and the newest version.
+  const isChosen = IS_HUNT || version === VERSIONS[0] || version === VERSIONS.at(-1);
   const release = released(`release-${version}.wasm.gz`);
 
   test.each(byTier({ short: FLASHED.slice(0, 1), hunt: FLASHED }))(
@@ -67,8 +69,7 @@ describe.each(VERSIONS)("version %s", (version) => {
     },
   );
 
-  // The short form has the oldest and the newest base. updates/crash-loops.test.ts updates one in between.
-  test.runIf(IS_HUNT || version === VERSIONS[0] || version === VERSIONS.at(-1)).each(UPDATED_BOARDS)(
+  test.runIf(isChosen).each(UPDATED_BOARDS)(
     "a %s delivers its backlog, runs today's update and rolls back",
     async (board) => {
       const world = await UpdateWorld.withPico({
@@ -87,7 +88,7 @@ describe.each(VERSIONS)("version %s", (version) => {
     },
   );
 
-  test("its release still gives the signed image of every board", async () => {
+  test.runIf(isChosen)("its release still gives the signed image of every board", async () => {
     const { boards } = readRelease(release, {});
     expect(boards).toEqual(expect.arrayContaining(["virtual", ...BOARDS]));
     for (const board of boards) expect(await prepareUpdate(release, board)).toMatchObject({ sequence: 5 });

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /**
  * Records take over what an app of 0.7.0 has saved with `settingGroup()` and `parse`. That version's `tardi release` has
  * built groups-0.7.0.wasm.gz. The app has these values, and its command `tune` sets those in brackets:
@@ -15,6 +16,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { buildRelease, createSimulation } from "../../../host/exports/testing.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { scratchFolder } from "../../support/command-line.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const folder = scratchFolder();
 const RELEASED = join(folder, "groups.wasm");
@@ -99,7 +101,7 @@ test("a board with saved values is not taken for a new one, whose loads would wa
   expect(gateway.shadow().reported.rooms).toBe("on true");
 });
 
-test("a record that would lose a group's values fails its trial", SLOW, async () => {
+test.runIf(IS_HUNT)("a record that would lose a group's values fails its trial", SLOW, async () => {
   const { board } = await inService();
   const careless = appOf(
     'setting("day", { from: 6 }, { fields: { from: NUMBER } });',
@@ -121,7 +123,7 @@ async function atSite() {
   return { simulation, site, board, set, shadow: () => site.gateway.shadow("one") };
 }
 
-test("the plan lets the conversion pass, and a decision keeps its value", SLOW, async () => {
+test.runIf(IS_HUNT)("the plan lets the conversion pass, and a decision keeps its value", SLOW, async () => {
   const { simulation, site, board, set, shadow } = await atSite();
   await site.request("command", { device: "one", name: "tune" });
   void set({ dayTo: 20 });

@@ -1,8 +1,8 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /**
- * The switches follow the reference through sequences of four events, and in their other builds. The hunt and a release
- * play every sequence, and `--all` a sample.
+ * The switches follow the reference through sequences of four events, and in their other builds. The long form
+ * plays every sequence, and the short one a sample.
  */
 
 import { expect, test } from "vitest";

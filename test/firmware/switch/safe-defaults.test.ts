@@ -128,7 +128,10 @@ test("a replacement drives nothing by its defaults, and goes on from the day's a
   expect(site.gateway.device("one")?.metrics.find(({ name }) => name === "fed")?.value).toBe(120);
 });
 
-test("a new board without a gateway starts by itself, and follows the gateway that comes", LONG, async () => {
+test("a new board without a gateway starts by itself, and follows the gateway that comes", {
+  ...LONG,
+  tags: "slow",
+}, async () => {
   const { site, board, pass, command } = await openFeeder();
   await pass("5s");
   await command("tune");
@@ -143,18 +146,15 @@ test("a new board without a gateway starts by itself, and follows the gateway th
   expect(board.parts.heater.isOn).toBe(false);
 });
 
-test(
-  "the build fails if labels leave no room for a switch's status, without which it cannot be held",
-  LONG,
-  async () => {
-    const labels = [118, 122, 128].map(
-      (bytes, at) => `state("s${at}", 0, { label: "${"x".repeat(bytes)}" });`,
-    );
-    const source = `import { state, Switch } from "tardigrade/app";
+test("the build fails if labels leave no room for a switch's status, without which it cannot be held", {
+  ...LONG,
+  tags: "slow",
+}, async () => {
+  const labels = [118, 122, 128].map((bytes, at) => `state("s${at}", 0, { label: "${"x".repeat(bytes)}" });`);
+  const source = `import { state, Switch } from "tardigrade/app";
 const pump = new Switch("pump", 6, { offLevel: "high" });
 export function setup() { ${labels.join("")} }`;
-    await expect(open(writeSite(source, ["shadow", "pins"], " {}"))).rejects.toThrow(
-      /descriptions of all states/,
-    );
-  },
-);
+  await expect(open(writeSite(source, ["shadow", "pins"], " {}"))).rejects.toThrow(
+    /descriptions of all states/,
+  );
+});

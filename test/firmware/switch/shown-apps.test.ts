@@ -1,8 +1,8 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /**
- * Every app with a load that the manual's first path and the examples show is safe as it is written. `--all` runs the
- * apps of the pages, and the hunt and a release add those that have a folder.
+ * Every app with a load that the manual's first path and the examples show is safe as it is written. The short form
+ * runs the apps of the pages, and the long one adds those that have a folder.
  */
 import { test } from "vitest";
 import { judgeOfPins, shownApps } from "../../support/boards/shown-apps.ts";

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @module-tag long
 // @module-tag release
 /** An app with full large tables against a real gateway: on an emulated Pico, on virtual boards, and in a user's test. */

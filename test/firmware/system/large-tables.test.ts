@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 // @needs gcc mbedtls openssl
 /** Which apps get large tables, what the others are told, and such an app in a C component with MQTT over TLS. */
 
@@ -20,6 +21,7 @@ import { appWriter } from "../../support/boards/written-app.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
 import { linuxBoard } from "../../support/component/networked.ts";
 import { LOGIN, SITE, startTlsSite } from "../../support/gateway/tls-site.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 import { KEY } from "../../support/updates/releases.ts";
 
@@ -129,23 +131,27 @@ test("the last entries find an earlier version's stored numbers, and say that th
   expect(factsIn(report)).toMatchObject({ kept: new Set(["fan", "pump"]), waiting: new Set(["pump"]) });
 });
 
-test("a component reports 64 metrics and 64 states over MQTT", { timeout: 600_000 }, async () => {
-  const authority = certificateAuthority("ours");
-  const site = await startTlsSite("embedded", authority.issue("broker"));
-  onTestFinished(() => site.close());
-  const board = await linuxBoard(
-    {
-      ...LOGIN,
-      site: SITE,
-      ca: authority.cert,
-      serverName: "localhost",
-      brokers: `mqtts://127.0.0.1:${site.port}`,
-    },
-    appWith(`${metrics(64)} sendBatch(); ${times(64, "stateNumber(name, n).label(name)")}`),
-  );
-  onTestFinished(() => board.close());
-  const device = () => site.gateway().device("pot");
-  const isThere = () => device()?.metrics[63]?.value === 63 && device()?.reported?.n63 === 63;
-  await until("the last values arrive", isThere, { limitMs: 120_000 });
-  expect(device()?.takesLargeTables).toBe(true);
-});
+test.runIf(IS_HUNT)(
+  "a component reports 64 metrics and 64 states over MQTT",
+  { timeout: 600_000 },
+  async () => {
+    const authority = certificateAuthority("ours");
+    const site = await startTlsSite("embedded", authority.issue("broker"));
+    onTestFinished(() => site.close());
+    const board = await linuxBoard(
+      {
+        ...LOGIN,
+        site: SITE,
+        ca: authority.cert,
+        serverName: "localhost",
+        brokers: `mqtts://127.0.0.1:${site.port}`,
+      },
+      appWith(`${metrics(64)} sendBatch(); ${times(64, "stateNumber(name, n).label(name)")}`),
+    );
+    onTestFinished(() => board.close());
+    const device = () => site.gateway().device("pot");
+    const isThere = () => device()?.metrics[63]?.value === 63 && device()?.reported?.n63 === 63;
+    await until("the last values arrive", isThere, { limitMs: 120_000 });
+    expect(device()?.takesLargeTables).toBe(true);
+  },
+);

@@ -236,7 +236,7 @@ describe("levels of outputs", () => {
     expect([rig.board.pins.mode(3), rig.board.pins.mode(11)]).toEqual(["off", "off"]);
   });
 
-  test("no gateway for hours changes none", async () => {
+  test("no gateway for hours changes none", { tags: "slow" }, async () => {
     const rig = await on();
     rig.board.setLink(false);
     for (let hour = 0; hour < 3; hour += 1) {

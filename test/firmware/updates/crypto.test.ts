@@ -70,7 +70,7 @@ test("SHA-512 of every length around its blocks' ends", () => {
 const output = (from: number, to: number) =>
   Buffer.from(memory.subarray(verifier.input()).subarray(from, to));
 
-test("X25519: the thousand rounds of RFC 7748, 5.2", () => {
+test("X25519: the thousand rounds of RFC 7748, 5.2", { tags: "slow" }, () => {
   let [scalar, point]: [Uint8Array, Uint8Array] = [bytesOf(9n), bytesOf(9n)];
   for (let round = 0; round < 1000; round += 1) {
     verifier.multiply(put(Buffer.concat([scalar, point])));

@@ -8,7 +8,7 @@ import { type PackedChunk, packedChunks } from "../../../protocols/difference/ch
 import { packedFor, partsOf } from "../../../protocols/difference/packing.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { builtApp, systemModule } from "../../support/boards/board-rig.ts";
-import { byTier, seedOr } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
 import { APP, flipped, resigned, updateOf, withParts } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 import { UpdatedBoard } from "../../support/updates/updated-board.ts";
@@ -80,7 +80,7 @@ test("a board that runs another image than the difference expects gets the whole
 
 const CUTS = ["cut-before", "cut-during", "cut-after"];
 
-test.each(byTier({ short: [0], hunt: [0, 1, 2] }))(
+test.runIf(IS_HUNT).each(byTier({ short: [0], hunt: [0, 1, 2] }))(
   "after a power cut at any flash write of a difference, the board boots and finishes it: round %i",
   async (round) => {
     const random = seededRandom(1);

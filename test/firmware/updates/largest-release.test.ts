@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** A release of almost the largest size passes through a site's replicated store, and through its backups. */
 import { hash } from "node:crypto";
 import { writeFileSync } from "node:fs";

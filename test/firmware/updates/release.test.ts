@@ -81,7 +81,9 @@ test.each([
   await expect(prepareUpdate(bytes, "pico", options)).rejects.toMatchObject({ code });
 });
 
-test("key new, build --trust and release agree on the key; no key is overwritten", async () => {
+test("key new, build --trust and release agree on the key; no key is overwritten", {
+  tags: "slow",
+}, async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-release-"));
   const quiet = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   onTestFinished(() => {

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
 /** Takes each kind of saved value through each kind of change, forwards and back, and cuts the power at the writes. */
 import { expect, test } from "vitest";

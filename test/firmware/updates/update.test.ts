@@ -186,7 +186,7 @@ describe.each(IS_HUNT ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeo
     expect(await world.update(update)).toBe("confirmed");
   });
 
-  test("refuses the manifest with any byte changed, and cut at any length", async () => {
+  test("refuses the manifest with any byte changed, and cut at any length", { tags: "slow" }, async () => {
     const world = await open();
     // The image is packed once, although it never travels.
     const update = packedFor(await updateOf(board, 5), { baseCrc: 0, appCrc: 0 }, []);
@@ -239,7 +239,9 @@ describe("the sender", () => {
   });
 
   const boards = byTier({ short: 10, hunt: 100 });
-  test(`${boards} boards at a broker that loses and repeats: all confirm, each reading is stored once`, async () => {
+  test(`${boards} boards at a broker that loses and repeats: all confirm, each reading is stored once`, {
+    tags: "slow",
+  }, async () => {
     const world = new UpdateWorld(seedOr(1), { dropProbability: 0.02, duplicateProbability: 0.05 });
     const gateway = await world.open();
     const fleet = [];

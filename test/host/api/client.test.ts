@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /**
  * What other people's tools make of GET /openapi.json: a linter, and a generator whose client compiles and
  * works.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The API over the real gateway, on simulated disk, broker and clock: what a device sends is what HTTP tells.
  */

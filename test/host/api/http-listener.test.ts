@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The port that takes readings by HTTP, with a manual clock and no broker behind it. */
 import { once } from "node:events";
 import { connect } from "node:net";

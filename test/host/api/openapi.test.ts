@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from "vitest";
 import { statusOf } from "../../../host/api/error-status.ts";
 import { openApiOptions } from "../../../host/api/openapi.ts";

@@ -163,14 +163,18 @@ describe("log-ins", () => {
     );
   });
 
-  test("many names from one address are limited together; a name that nobody has costs what a known one does", async () => {
+  test("many names from one address are limited together; a name that nobody has costs what a known one does", {
+    tags: "slow",
+  }, async () => {
     await using rig = await rigOf();
     for (let at = 0; at < 60; at += 1)
       await rig.ask("/api/session", logIn({ user: `u${at}`, password: "x" }));
     expect(rig.hashes.passwords).toBe(30);
   });
 
-  test("thirty at once from thirty addresses: two are hashed at a time, sixteen wait, the others are told to come back", async () => {
+  test("thirty at once from thirty addresses: two are hashed at a time, sixteen wait, the others are told to come back", {
+    tags: "slow",
+  }, async () => {
     await using rig = await apiRig({ people: { access: people.access }, trustedProxies: ["127.0.0.1"] });
     const answers = await Promise.all(
       Array.from({ length: 30 }, (_, at) =>
@@ -248,7 +252,9 @@ describe("requests", () => {
   });
 });
 
-test("nothing secret is in logs, errors, metrics, the audit or the description", async () => {
+test("nothing secret is in logs, errors, metrics, the audit or the description", {
+  tags: "slow",
+}, async () => {
   await using rig = await rigOf();
   const secrets = [
     people.password,

@@ -122,7 +122,7 @@ function numberIn({ payload }: Pick<IPublishPacket, "payload">): number {
   return JSON.parse(String(payload)).n;
 }
 
-test("retained and queued messages share the log's syncs", async () => {
+test("retained and queued messages share the log's syncs", { tags: "slow" }, async () => {
   const site = new Site(1, { syncMs: 3 });
   site.segmentBytes = 4 * 2 ** 20;
   await site.start();

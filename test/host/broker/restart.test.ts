@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * What the broker has acknowledged is there after it was killed, after the power was cut, and after years of
  * notes.

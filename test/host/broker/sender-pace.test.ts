@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Senders of several kinds, for a simulated hour, against a disk that is synced every 750 ms or on demand.
  */

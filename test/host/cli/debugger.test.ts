@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** `tardi dev --inspect`, driven through the inspector protocol as Chrome and VS Code drive it. */
 import { once } from "node:events";
 import { SourceMap } from "node:module";

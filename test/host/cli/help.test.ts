@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from "vitest";
 import { EXAMPLES } from "../../../host/cli/help/examples.ts";
 import { buildProgram } from "../../../host/cli/main.ts";

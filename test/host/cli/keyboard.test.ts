@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The panel of `tardi boards run` in a terminal. */
 import { PassThrough } from "node:stream";
 import { expect, test, vi } from "vitest";

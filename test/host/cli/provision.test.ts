@@ -182,101 +182,103 @@ function sheetOf(ids: readonly string[]): string {
   ].join("\r\n");
 }
 
-test("ten units are set up from a spreadsheet's file, although one is unplugged half-way", async () => {
-  useMadeUpBase();
-  const site = await openSite("ten");
-  const bench = new RadioBench(site.folder, "esp32-c3");
-  const boards = boardsOf(10);
-  const [first, fifth, sixth] = [0, 4, 5].map((at) => boards[at]) as [RadioBoard, RadioBoard, RadioBoard];
-  const units = join(site.folder, "units.csv");
-  const run = () => site.provision(bench.computer, units, { ...site.wifi, port: SOCKET });
-  bench.plug(first);
+test.runIf(IS_HUNT)(
+  "ten units are set up from a spreadsheet's file, although one is unplugged half-way",
+  async () => {
+    useMadeUpBase();
+    const site = await openSite("ten");
+    const bench = new RadioBench(site.folder, "esp32-c3");
+    const boards = boardsOf(10);
+    const [first, fifth, sixth] = [0, 4, 5].map((at) => boards[at]) as [RadioBoard, RadioBoard, RadioBoard];
+    const units = join(site.folder, "units.csv");
+    const run = () => site.provision(bench.computer, units, { ...site.wifi, port: SOCKET });
+    bench.plug(first);
 
-  writeFileSync(units, sheetOf([...NUMBERS.slice(0, 9), 3].map(idOf)));
-  await expect(run()).rejects.toThrow("Row 11: The id lift-03 is in row 4 already");
-  expect([first.rom.flash.every((byte) => byte === 0xff), site.logins(), site.gateway().devices()]).toEqual([
-    true,
-    [],
-    [],
-  ]);
+    writeFileSync(units, sheetOf([...NUMBERS.slice(0, 9), 3].map(idOf)));
+    await expect(run()).rejects.toThrow("Row 11: The id lift-03 is in row 4 already");
+    expect([first.rom.flash.every((byte) => byte === 0xff), site.logins(), site.gateway().devices()]).toEqual(
+      [true, [], []],
+    );
 
-  // The fifth is pulled when it has just got its password. The second comes twice, and the fifth again at the end.
-  writeFileSync(units, sheetOf(NUMBERS.map(idOf)));
-  await expect(
-    site.provision(bench.computer, units, { ...site.wifi, port: "tcp://127.0.0.1:1" }),
-  ).rejects.toThrow("Add --once or --id");
-  const queue = [1, 2, 1, 3, 4, 6, 7, 8, 9, 4].map((at) => boards[at] as RadioBoard);
-  fifth.onSaved = () => {
-    fifth.onSaved = () => {};
-    bench.swapFor(sixth);
-  };
-  const running = run();
-  // The person at the bench reads the output, and takes the next board when one is done.
-  let seen = 0;
-  const person = setInterval(() => {
-    const done = vi
-      .mocked(process.stdout.write)
-      .mock?.calls.filter(([text]) => /is online with/.test(String(text)));
-    if (done === undefined || done.length === seen || queue.length === 0) return;
-    seen = done.length;
-    bench.swapFor(queue.shift() as RadioBoard);
-  }, 10);
-  const said = await running.finally(() => clearInterval(person));
-  expect(said).toMatch(/good$/);
-  expect(said).toContain("lift-05 is not finished. The board was unplugged.");
-  expect(said).toContain(
-    "lift-02 is set up already, and is online with lift 1.0.0 for the revision a. Nothing was changed.",
-  );
-  expect(boards.map(({ saves }) => saves)).toEqual([1, 1, 1, 1, 2, 1, 1, 1, 1, 1]);
+    // The fifth is pulled when it has just got its password. The second comes twice, and the fifth again at the end.
+    writeFileSync(units, sheetOf(NUMBERS.map(idOf)));
+    await expect(
+      site.provision(bench.computer, units, { ...site.wifi, port: "tcp://127.0.0.1:1" }),
+    ).rejects.toThrow("Add --once or --id");
+    const queue = [1, 2, 1, 3, 4, 6, 7, 8, 9, 4].map((at) => boards[at] as RadioBoard);
+    fifth.onSaved = () => {
+      fifth.onSaved = () => {};
+      bench.swapFor(sixth);
+    };
+    const running = run();
+    // The person at the bench reads the output, and takes the next board when one is done.
+    let seen = 0;
+    const person = setInterval(() => {
+      const done = vi
+        .mocked(process.stdout.write)
+        .mock?.calls.filter(([text]) => /is online with/.test(String(text)));
+      if (done === undefined || done.length === seen || queue.length === 0) return;
+      seen = done.length;
+      bench.swapFor(queue.shift() as RadioBoard);
+    }, 10);
+    const said = await running.finally(() => clearInterval(person));
+    expect(said).toMatch(/good$/);
+    expect(said).toContain("lift-05 is not finished. The board was unplugged.");
+    expect(said).toContain(
+      "lift-02 is set up already, and is online with lift 1.0.0 for the revision a. Nothing was changed.",
+    );
+    expect(boards.map(({ saves }) => saves)).toEqual([1, 1, 1, 1, 2, 1, 1, 1, 1, 1]);
 
-  // Every board keeps its login, and the gateway its registrations.
-  await site.restart();
-  for (const board of boards) board.start();
-  await until(
-    "all are online",
-    () =>
+    // Every board keeps its login, and the gateway its registrations.
+    await site.restart();
+    for (const board of boards) board.start();
+    await until(
+      "all are online",
+      () =>
+        site
+          .gateway()
+          .devices()
+          .filter(({ state }) => state === "online").length === 10,
+    );
+    expect(
       site
         .gateway()
         .devices()
-        .filter(({ state }) => state === "online").length === 10,
-  );
-  expect(
-    site
-      .gateway()
-      .devices()
-      .map(({ id, chipId = "", revision, tags, label }) => {
-        const { reported, tables } = site.gateway().shadow(id);
-        return [id, BigInt(`0x${chipId}`), revision, tags, label, reported.start, tables?.probe?.reported];
-      }),
-  ).toEqual(
-    boards.map(({ chipId }, at) => [
-      idOf(at + 1),
-      chipId,
-      at % 3 === 2 ? "b" : "a",
-      [`kunde-${at % 2}`, "lift"],
-      `=Süd ${at + 1}`,
-      200.5 + at,
-      { first: Number(`0.1${at}`), second: Number(`0.5${at}`) },
-    ]),
-  );
-  expect(site.records().map(({ id, outcome }) => `${id} ${outcome}`)).toEqual(
-    [...NUMBERS, 5].map((number, at) => `${idOf(number)} ${at === 4 ? "failed" : "provisioned"}`),
-  );
-  expect(site.records()[2]).toMatchObject({
-    serial: "84:f7:03:00:00:03",
-    base: "id, ESP-IDF v5.5",
-    revision: "b",
-    label: "'=Süd 3",
-    version: "1.0.0",
-  });
-  for (const secret of [NETWORK.password, ...boards.map(({ settings }) => settings?.[5] ?? "")])
-    expect(said + site.recordText()).not.toContain(secret);
-  const logins = site.logins();
-  expect([await run(), site.logins()]).toEqual([
-    expect.stringMatching(/10 of 10 units are set up.*good$/s),
-    logins,
-  ]);
-}, 600_000);
+        .map(({ id, chipId = "", revision, tags, label }) => {
+          const { reported, tables } = site.gateway().shadow(id);
+          return [id, BigInt(`0x${chipId}`), revision, tags, label, reported.start, tables?.probe?.reported];
+        }),
+    ).toEqual(
+      boards.map(({ chipId }, at) => [
+        idOf(at + 1),
+        chipId,
+        at % 3 === 2 ? "b" : "a",
+        [`kunde-${at % 2}`, "lift"],
+        `=Süd ${at + 1}`,
+        200.5 + at,
+        { first: Number(`0.1${at}`), second: Number(`0.5${at}`) },
+      ]),
+    );
+    expect(site.records().map(({ id, outcome }) => `${id} ${outcome}`)).toEqual(
+      [...NUMBERS, 5].map((number, at) => `${idOf(number)} ${at === 4 ? "failed" : "provisioned"}`),
+    );
+    expect(site.records()[2]).toMatchObject({
+      serial: "84:f7:03:00:00:03",
+      base: "id, ESP-IDF v5.5",
+      revision: "b",
+      label: "'=Süd 3",
+      version: "1.0.0",
+    });
+    for (const secret of [NETWORK.password, ...boards.map(({ settings }) => settings?.[5] ?? "")])
+      expect(said + site.recordText()).not.toContain(secret);
+    const logins = site.logins();
+    expect([await run(), site.logins()]).toEqual([
+      expect.stringMatching(/10 of 10 units are set up.*good$/s),
+      logins,
+    ]);
+  },
+  600_000,
+);
 
 test("an id keeps its board, and a board its id, until somebody replaces or removes it", async () => {
   useMadeUpBase();

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A board that stands still while a command is asked: over HTTP, with a process that is stopped as a whole.
  */

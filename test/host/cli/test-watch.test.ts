@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** `tardi test --watch` as a process, in projects whose files change. */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,6 +7,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { buildUnderTest, COMPILER_SOCKET } from "../../../host/simulation/tools/firmware/test-builds.ts";
 import { folderWith } from "../../support/folder-with.ts";
 import { ROOT } from "../../support/processes.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 import { V8_FLAGS } from "../../support/v8-flags.ts";
 import { watchedCommand } from "../../support/watched-command.ts";
@@ -60,50 +62,54 @@ function save(path: string, text: string): void {
   renameSync(draft, path);
 }
 
-test("each save reaches scenarios and the user's own tests, which load no compiler", async () => {
-  const root = folderWith({
-    "shared/word.ts": word('"one"'),
-    "project/app.ts": APP,
-    "project/app.json":
-      '{ "name": "a", "version": "1.0.0", "language": "typescript", "capabilities": ["log"] }',
-    "project/say.test.yaml": scenario("one"),
-    "project/own.test.mjs": OWN_TEST,
-    "probe.mjs": PROBE,
-  });
-  const folder = join(root, "project");
-  mkdirSync(join(folder, "node_modules"));
-  symlinkSync(ROOT, join(folder, "node_modules/tardigrade"), "junction");
-  const own = `${NODE} --conditions=tardigrade-source --test own.test.mjs`;
-  writeFileSync(join(folder, "own.mjs"), "");
-  // The user's test takes seconds from source, so it runs only while this file exists.
-  const run = `${NODE} -e "process.exit(+fs.existsSync('own.mjs'))" || ${own}`;
-  const watch = watching(folder, ["--run", run], [...V8_FLAGS, "--require", join(root, "probe.mjs")]);
-  expect(await watch.nextRun()).toMatch(/1 passed.*own test saw [^\n]*"one".*Passed after/s);
+test.runIf(IS_HUNT)(
+  "each save reaches scenarios and the user's own tests, which load no compiler",
+  async () => {
+    const root = folderWith({
+      "shared/word.ts": word('"one"'),
+      "project/app.ts": APP,
+      "project/app.json":
+        '{ "name": "a", "version": "1.0.0", "language": "typescript", "capabilities": ["log"] }',
+      "project/say.test.yaml": scenario("one"),
+      "project/own.test.mjs": OWN_TEST,
+      "probe.mjs": PROBE,
+    });
+    const folder = join(root, "project");
+    mkdirSync(join(folder, "node_modules"));
+    symlinkSync(ROOT, join(folder, "node_modules/tardigrade"), "junction");
+    const own = `${NODE} --conditions=tardigrade-source --test own.test.mjs`;
+    writeFileSync(join(folder, "own.mjs"), "");
+    // The user's test takes seconds from source, so it runs only while this file exists.
+    const run = `${NODE} -e "process.exit(+fs.existsSync('own.mjs'))" || ${own}`;
+    const watch = watching(folder, ["--run", run], [...V8_FLAGS, "--require", join(root, "probe.mjs")]);
+    expect(await watch.nextRun()).toMatch(/1 passed.*own test saw [^\n]*"one".*Passed after/s);
 
-  save(join(root, "shared/word.ts"), word('"two"'));
-  expect(await watch.nextRun()).toMatch(
-    /word.ts has changed.*1 failed.*own test saw [^\n]*"two".*Failed.*incremental/s,
-  );
-  rmSync(join(folder, "own.mjs"));
-  expect(await watch.nextRun()).toContain("own.mjs has changed");
-  save(join(folder, "say.test.yaml"), scenario("two"));
-  expect(await watch.nextRun()).toMatch(/Passed.*incremental/);
-  watch.type("");
-  expect(await watch.nextRun()).toMatch(/Passed.*Enter to run again/);
+    save(join(root, "shared/word.ts"), word('"two"'));
+    expect(await watch.nextRun()).toMatch(
+      /word.ts has changed.*1 failed.*own test saw [^\n]*"two".*Failed.*incremental/s,
+    );
+    rmSync(join(folder, "own.mjs"));
+    expect(await watch.nextRun()).toContain("own.mjs has changed");
+    save(join(folder, "say.test.yaml"), scenario("two"));
+    expect(await watch.nextRun()).toMatch(/Passed.*incremental/);
+    watch.type("");
+    expect(await watch.nextRun()).toMatch(/Passed.*Enter to run again/);
 
-  save(join(root, "shared/word.ts"), word("three"));
-  expect(await watch.nextRun()).toMatch(/word.ts:2:10 +Cannot find name 'three'.*Failed/s);
-  expect(watch.said()).not.toContain("a thread has ended");
+    save(join(root, "shared/word.ts"), word("three"));
+    expect(await watch.nextRun()).toMatch(/word.ts:2:10 +Cannot find name 'three'.*Failed/s);
+    expect(watch.said()).not.toContain("a thread has ended");
 
-  writeFileSync(join(folder, "large"), "");
-  save(join(root, "shared/word.ts"), word('"two"'));
-  expect(await watch.nextRun()).toMatch(/(a thread has ended.*){2}Passed/s);
-  await watch.says("had grown to 2048 MB");
-  rmSync(join(folder, "large"));
-  save(join(root, "shared/word.ts"), word('"four"'));
-  expect(await watch.nextRun()).toMatch(/four.*Failed/s);
-  expect(await watch.interrupt()).toBe(0);
-}, 180_000);
+    writeFileSync(join(folder, "large"), "");
+    save(join(root, "shared/word.ts"), word('"two"'));
+    expect(await watch.nextRun()).toMatch(/(a thread has ended.*){2}Passed/s);
+    await watch.says("had grown to 2048 MB");
+    rmSync(join(folder, "large"));
+    save(join(root, "shared/word.ts"), word('"four"'));
+    expect(await watch.nextRun()).toMatch(/four.*Failed/s);
+    expect(await watch.interrupt()).toBe(0);
+  },
+  180_000,
+);
 
 test("a change in a module that a simulated part imports counts", async () => {
   const folder = folderWith({

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { playSeeds } from "../../../host/simulation/workloads/seeds/play-seeds.ts";
 import { MAIN, run } from "../../support/processes.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 interface Fake {
   readonly seed: number;
@@ -50,7 +51,7 @@ describe("seeds, two at a time", () => {
   });
 });
 
-test("worlds in threads are those of one thread", async () => {
+test.runIf(IS_HUNT)("worlds in threads are those of one thread", async () => {
   const world = (...args: string[]) =>
     run(process.execPath, [MAIN, "world", "run", "--seeds", "3", "--for", "5s", "--json", ...args]);
   const [alone, threads] = await Promise.all([world("--jobs", "1"), world("--jobs", "2")]);

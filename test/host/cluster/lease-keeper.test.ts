@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Renewals that the leader answers without a write must protect a lease as well as written ones do. */
 import { beforeEach, expect, test } from "vitest";
 import { encodeCommand, type KvCommand } from "../../../host/cluster/kv/command.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Connections that die without a word, as they do in a partition, are noticed and replaced. */
 import { describe, expect, test } from "vitest";
 import { KvClient } from "../../../host/cluster/client/kv-client.ts";

@@ -17,7 +17,7 @@ async function live(seed: number, plan: CrashPlan = {}): Promise<Lived> {
 }
 
 describe("the Raft log on a disk that forgets", () => {
-  test("keeps its promises when it is crashed at random, during recovery too", async () => {
+  test("keeps its promises when it is crashed at random, during recovery too", { tags: "slow" }, async () => {
     let [compacted, lossy] = [0, 0];
     for (const seed of HISTORIES) {
       const lived = await live(seed);

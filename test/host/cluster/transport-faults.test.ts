@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Nodes on a network that partitions, breaks and delays, by seed. What arrives was sent, by that node to this
  * one, once and in its order; when the network is whole again, every node reaches every other.

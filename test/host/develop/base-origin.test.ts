@@ -1,5 +1,6 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag own-process
+// @module-tag release
 /** A base says which ESP-IDF has built it, and no command takes an older one in silence. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** tardigrade/replication on real sockets and folders. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -16,7 +16,7 @@ import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { status, telemetry } from "../../support/fleet/fleet.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
-import { seedsByTier } from "../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
 const START_MS = Date.UTC(2025, 2, 1);
@@ -127,20 +127,24 @@ test.each(NAMES.slice(0, 2))(
   },
 );
 
-test("the embedded database takes the same statements", async () => {
-  const database = await openEmbedded(folder);
-  onTestFinished(() => database.close());
-  await migrate(database);
-  for (const n of [0, 1, 1, 2, 3])
-    await writeMessages(database.query, [
-      sortMessages("north", [telemetry(`pump/1/${n}/a`, n, START_MS + (n * HOUR_MS) / 2)]),
-    ]);
-  const clock = { ...systemClock(), wallMs: () => START_MS + 2 * HOUR_MS };
-  const { series } = await new LongReads(clock).run(
-    fleetReport(database.query, null, { from: "2025-03-01", above: 2 }, clock),
-  );
-  expect(series[0]?.rows).toMatchObject([{ count: 4, timeWeightedMean: 1.5, beyondMs: HOUR_MS / 2 }]);
-}, 120_000);
+test.runIf(IS_HUNT)(
+  "the embedded database takes the same statements",
+  async () => {
+    const database = await openEmbedded(folder);
+    onTestFinished(() => database.close());
+    await migrate(database);
+    for (const n of [0, 1, 1, 2, 3])
+      await writeMessages(database.query, [
+        sortMessages("north", [telemetry(`pump/1/${n}/a`, n, START_MS + (n * HOUR_MS) / 2)]),
+      ]);
+    const clock = { ...systemClock(), wallMs: () => START_MS + 2 * HOUR_MS };
+    const { series } = await new LongReads(clock).run(
+      fleetReport(database.query, null, { from: "2025-03-01", above: 2 }, clock),
+    );
+    expect(series[0]?.rows).toMatchObject([{ count: 4, timeWeightedMean: 1.5, beyondMs: HOUR_MS / 2 }]);
+  },
+  120_000,
+);
 
 test("the days of a large fleet are divided, unless they have readings already", async () => {
   const database = await open();

@@ -77,7 +77,9 @@ test("a burst at QoS 0 that outruns the disk is cut, and an alert names the devi
   ]);
 });
 
-test("metrics beyond the limit are counted in an alert, which ends when its cause has ended", async () => {
+test("metrics beyond the limit are counted in an alert, which ends when its cause has ended", {
+  tags: "slow",
+}, async () => {
   await open();
   const client = await join();
   const values = Array.from({ length: MODEL_VALUES_MAX + 8 }, (_, at) => [`k${at}`, at]);

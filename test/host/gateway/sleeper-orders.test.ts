@@ -1,6 +1,6 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag release
-/** A board in a duty cycle and a real gateway, under every order of three events. `--all` runs a sample. */
+/** A board in a duty cycle and a real gateway, under every order of three events. The short form runs a sample. */
 import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

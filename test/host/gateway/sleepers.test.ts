@@ -176,7 +176,9 @@ test("a feature keeps a board awake until it is done, but for a limited time", a
   expect(answers()).toBeGreaterThan(1);
 });
 
-test("commands for sleepers do not use up the places of other requests over MQTT", async () => {
+test("commands for sleepers do not use up the places of other requests over MQTT", {
+  tags: "slow",
+}, async () => {
   const { world, pass } = await asleep();
   const client = world.broker.connect({ clientId: "operator" });
   const responses: string[] = [];

@@ -167,7 +167,7 @@ describe("a call", () => {
     },
   );
 
-  test("the library for AssemblyScript carries every type of the world over", async () => {
+  test.runIf(IS_HUNT)("the library for AssemblyScript carries every type of the world over", async () => {
     const runner = await open(await component(EVERYTHING));
     const decode = (topic: string, bytes: readonly number[]) =>
       runner.call({ kind: "decode", topic, payload: Uint8Array.from(bytes) });

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The rules of OTP's supervisors that actors follow: order of starts, counting, delays, and giving up. */
 import { expect, test } from "vitest";
 import {

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The admission of new nodes, against a simulated store that runs the real Raft. */
 import { expect, test } from "vitest";
 import { KvClient } from "../../../host/cluster/client/kv-client.ts";

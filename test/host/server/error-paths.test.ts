@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the parts of a gateway's process do when a file is missing, or a step has to be repeated. */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Each data folder of a site gets a slot of its own, and knows it without the store. */
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -281,7 +281,9 @@ test("the declarations can be kept", () => {
   expect(LIMITED_TOPICS.filter((topic) => !topic.includes("{device}") && /[#+]/.test(topic))).toEqual([]);
 });
 
-test("another customer's new device changes no answer, so no count includes it", async () => {
+test("another customer's new device changes no answer, so no count includes it", {
+  tags: "slow",
+}, async () => {
   const readAll = async (): Promise<string[]> => {
     const answers: string[] = [];
     // A workbook has the time in its cells.
@@ -354,7 +356,7 @@ test("no route, request, event or topic shows or changes another customer's devi
   );
 });
 
-test("that holds for a device that loses its tag during the connections", async () => {
+test("that holds for a device that loses its tag during the connections", { tags: "slow" }, async () => {
   await site.gateway.note("leaver-1", { removeTags: ["own"] });
   await stream.until(() =>
     stream.events.some(({ event, data }) => event === "removed" && data.includes("leaver-1")),

@@ -23,7 +23,8 @@ describe.each([false, true])("the segment log on a disk that forgets (compressed
       await live(seed, { compresses });
   });
 
-  test("keeps its promises when it is crashed at every single operation", async () => {
+  const options = { tags: compresses ? ["slow"] : [] };
+  test("keeps its promises when it is crashed at every single operation", options, async () => {
     let crashes = 0;
     for (const seed of EXHAUSTIVE_HISTORIES) {
       const { operations } = await live(seed, { operation: Number.MAX_SAFE_INTEGER, compresses });

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What a start makes of a folder: whatever is whole is there, damage is named, torn tails are cut. */
 import { describe, expect, test } from "vitest";
 import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** Choosing, creating and editing dashboards, with the forms of cards and tiles. */
 import "../../support/page/window.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** A device's page: its facts, readings, states and their timeline, health, names and raw messages. */
 import "../../support/page/window.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** The three whole pages, each loaded as a browser does: the gateway's, the fleet server's and that of `tardi dev`. */
 import "../../support/page/window.ts";

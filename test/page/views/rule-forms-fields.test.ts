@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** The fields and forms of rules: conditions, steps and triggers, and the sentences that describe a rule. */
 import "../../support/page/window.ts";

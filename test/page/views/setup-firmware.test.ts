@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** What admins and operators manage: the setup and the firmware. */
 import "../../support/page/window.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** The views of a fleet server: its sites, their devices, desired states and jobs. */
 import "../../support/page/window.ts";

@@ -93,7 +93,9 @@ describe("commands", () => {
     );
   });
 
-  test("one encoding each: what is read after any change of a byte is written as it was", () => {
+  test("one encoding each: what is read after any change of a byte is written as it was", {
+    tags: "slow",
+  }, () => {
     const read = new Set<string>();
     fc.assert(
       fc.property(command, session, fc.nat(), fc.integer({ min: 1, max: 255 }), (given, by, at, xor) => {
@@ -109,7 +111,7 @@ describe("commands", () => {
     expect([...read].sort()).toEqual(["KEY_INVALID", "MALFORMED", "OK", "UNSUPPORTED"]);
   });
 
-  test("any bytes at all are read without a throw", () => {
+  test("any bytes at all are read without a throw", { tags: "slow" }, () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 120 }), fc.nat(10), (bytes, op) => {
         if (bytes.length > 1) bytes.set([1, op]);

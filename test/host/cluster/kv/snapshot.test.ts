@@ -92,7 +92,7 @@ describe.each(Object.entries(STORES))("snapshots: %s", (_name, open) => {
     }
   });
 
-  test("a large state, in chunks of the size asked for", async () => {
+  test("a large state, in chunks of the size asked for", { tags: "slow" }, async () => {
     const rig = new Rig({ store: await open() });
     const put = (at: number) =>
       encodeCommand({ op: "put", key: `k/${at}`, value: new Uint8Array(at % 300).fill(at) });
@@ -208,7 +208,9 @@ describe("snapshots", () => {
     await restoreSnapshot(store, [forged(whole, () => undefined)]);
   });
 
-  test("any forged byte either restores a machine that opens, or is refused with a code", async () => {
+  test("any forged byte either restores a machine that opens, or is refused with a code", {
+    tags: "slow",
+  }, async () => {
     const whole = snapshotOf((await filled()).machine);
     await fc.assert(
       fc.asyncProperty(fc.nat(whole.length - 5), fc.integer({ min: 1, max: 255 }), async (at, xor) => {

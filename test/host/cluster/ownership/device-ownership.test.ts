@@ -110,7 +110,7 @@ describe("when a gateway joins", () => {
       await b.ownership.close();
     }));
 
-  test("a release that rejects is asked again, and waited for", () =>
+  test("a release that rejects is asked again, and waited for", { tags: "slow" }, () =>
     story(async (site) => {
       let calls = 0;
       const a = site.join("a", {
@@ -128,9 +128,10 @@ describe("when a gateway joins", () => {
       ]);
       await a.ownership.close();
       await b.ownership.close();
-    }));
+    }),
+  );
 
-  test("shares go by weight", () =>
+  test("shares go by weight", { tags: "slow" }, () =>
     story(async (site) => {
       const light = site.join("light");
       const heavy = site.join("heavy", { weight: 3 });
@@ -138,7 +139,8 @@ describe("when a gateway joins", () => {
       expect(Math.abs(heavy.owned().length / DEVICES.length - 0.75)).toBeLessThan(0.1);
       await light.ownership.close();
       await heavy.ownership.close();
-    }));
+    }),
+  );
 
   test("under an id that lives, it is told so, and waits", () =>
     story(async (site) => {
@@ -185,7 +187,7 @@ describe("when a gateway goes", () => {
       await b.ownership.close();
     }));
 
-  test("and another joins before its lease has ended, only its own devices wait", () =>
+  test("and another joins before its lease has ended, only its own devices wait", { tags: "slow" }, () =>
     story(async (site) => {
       let isDead = false;
       const a = site.join("a", { kv: mortal(site, () => isDead), leaseMs: 30_000 });
@@ -204,7 +206,8 @@ describe("when a gateway goes", () => {
       await site.until("all are served", () => served().length === DEVICES.length, 35_000);
       await b.ownership.close();
       await c.ownership.close();
-    }));
+    }),
+  );
 
   test("in order, the others need not wait for its lease", () =>
     story(async (site) => {
@@ -353,24 +356,28 @@ test.each([
 describe("with a quick lease", () => {
   const QUICK = { ...leaseOf(10), quickLeaseMs: 1_900 };
 
-  test("a punctual member changes to it unnoticed, and its devices move within three seconds", () =>
-    story(async (site) => {
-      let isDead = false;
-      const [a, b] = [site.join("a", { ...QUICK, kv: mortal(site, () => isDead) }), site.join("b", QUICK)];
-      await site.context.sleep(2_000);
-      const before = [[...a.told], DEVICES.map((device) => a.ownership.epoch(device))];
-      await site.context.sleep(40_000);
-      expect([a.told, DEVICES.map((device) => a.ownership.epoch(device))]).toEqual(before);
-      isDead = true;
-      await site.until("b has all", () => b.owned().length === DEVICES.length, 3_000);
-      expect(a.owned()).toEqual([]);
-      await Promise.all([a.ownership.close(), b.ownership.close()]);
-    }));
+  test(
+    "a punctual member changes to it unnoticed, and its devices move within three seconds",
+    { tags: "slow" },
+    () =>
+      story(async (site) => {
+        let isDead = false;
+        const [a, b] = [site.join("a", { ...QUICK, kv: mortal(site, () => isDead) }), site.join("b", QUICK)];
+        await site.context.sleep(2_000);
+        const before = [[...a.told], DEVICES.map((device) => a.ownership.epoch(device))];
+        await site.context.sleep(40_000);
+        expect([a.told, DEVICES.map((device) => a.ownership.epoch(device))]).toEqual(before);
+        isDead = true;
+        await site.until("b has all", () => b.owned().length === DEVICES.length, 3_000);
+        expect(a.owned()).toEqual([]);
+        await Promise.all([a.ownership.close(), b.ownership.close()]);
+      }),
+  );
 
   test.each([
     ["from the start never loses its lease", 0, 0],
     ["after a calm time loses it once", 40_000, 1],
-  ])("a member that stalls for 3 s again and again %s", (_, calmMs, losses) =>
+  ])("a member that stalls for 3 s again and again %s", { tags: "slow" }, (_, calmMs, losses) =>
     story(async (site) => {
       const { kv, nowMs, sleep } = site.context;
       let stalledUntilMs = 0;

@@ -227,7 +227,9 @@ describe("gateways that share devices", () => {
     300_000,
   );
 
-  test("without faults and restarts, each device is served nearly all of the time", async () => {
+  test("without faults and restarts, each device is served nearly all of the time", {
+    tags: "slow",
+  }, async () => {
     const { seen } = await run(1, "none", { restless: false });
     expect((seen * EVERY_MS) / (DEVICES.length * FOR_MS)).toBeGreaterThan(0.9);
   });

@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** The alert for a battery that will be empty soon. */
 import { expect, test } from "vitest";
 import { dailyLoss } from "../../../../host/gateway/alerts/watches/battery-forecast.ts";

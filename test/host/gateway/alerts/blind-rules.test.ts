@@ -93,6 +93,7 @@ test.each([
   { refused: 500, line: "firing warning MODBUS_REFUSED undefined" },
 ])(
   "a register that is refused from the start blinds only its own rules: $line",
+  { tags: "slow" },
   async ({ refused, line }) => {
     const { site } = await openFarm({}, refused);
     await site.pass(720);
@@ -100,13 +101,15 @@ test.each([
   },
 );
 
-test("a misspelt rule is as severe as it was meant to be", async () => {
+test("a misspelt rule is as severe as it was meant to be", { tags: "slow" }, async () => {
   const { site } = await openFarm({ "alerts.rules": [{ ...RULE, metric: "oxigen" }] });
   await site.pass(720);
   expect(linesOf(site)).toEqual(["firing critical RULE_IDLE Low oxygen"]);
 });
 
-test("a value that has never come from one device of a tag is missed after an hour", async () => {
+test("a value that has never come from one device of a tag is missed after an hour", {
+  tags: "slow",
+}, async () => {
   const { device: _, ...rule } = RULE;
   const site = await new AutomatedSite({ "alerts.rules": [{ ...rule, tag: "tank" }] }).open();
   const metrics = ["level", "oxygen"].map((name) => ({ name, unit: "" }));
@@ -146,7 +149,9 @@ async function openCellar() {
   return { site, bridge, pump, flood };
 }
 
-test("an offline bridge is one critical message soon, although its sensors report seldom", async () => {
+test("an offline bridge is one critical message soon, although its sensors report seldom", {
+  tags: "slow",
+}, async () => {
   const { site, bridge } = await openCellar();
   site.inject("power cut", { at: bridge });
   await site.pass(300);
@@ -179,7 +184,9 @@ test("an interlock whose input has no alert is reported at once, because it may 
   expect(linesOf(site)).toEqual(["firing warning OUTPUT_OVERRULED undefined"]);
 });
 
-test("a leak is sent although the disk is full, and once only when it has room again", async () => {
+test("a leak is sent although the disk is full, and once only when it has room again", {
+  tags: "slow",
+}, async () => {
   const { site, flood } = await openCellar();
   const free = site.inject("full disk", { at: site.node });
   await site.pass(60);

@@ -19,7 +19,7 @@ test.each([
   );
 });
 
-test("a window silences its devices each day, and what outlasts it is sent", async () => {
+test("a window silences its devices each day, and what outlasts it is sent", { tags: "slow" }, async () => {
   const maintenance = [
     { name: "Abtauen", device: "freezer", from: "03:00", to: "03:30", timeZone: "Asia/Kolkata" },
   ];

@@ -27,7 +27,9 @@ async function customers(ids: readonly string[]) {
   return { ...rig, gateway, own, staff, warm, ask, alerts: () => ask("alerts") as Promise<AlertView[]> };
 }
 
-test("a customer finds its device in an alert that lists only a hundred others", async () => {
+test("a customer finds its device in an alert that lists only a hundred others", {
+  tags: "slow",
+}, async () => {
   const ids = [...Array.from({ length: 100 }, (_, at) => `globex-${at}`), "own-1"];
   const { warm, pass, open, alerts } = await customers(ids);
   for (const id of ids) warm.add(id);
@@ -127,7 +129,9 @@ test("an acknowledgement covers no device that joins later, or between the look 
   ]);
 });
 
-test("a receiver knows a shared alert by one id and one set of labels, and in its own words", async () => {
+test("a receiver knows a shared alert by one id and one set of labels, and in its own words", {
+  tags: "slow",
+}, async () => {
   const { own, warm, pass } = await customers(["globex-1", "own-1"]);
   warm.add("globex-1").add("own-1");
   await pass(2 * MINUTE);

@@ -22,6 +22,7 @@ async function withBoard(metric = { name: "temperature", unit: "Cel" }) {
 
 test.each([0, 10, 20])(
   "a probe that dies during a power cut is missed after three readings, with %i minutes in 1970",
+  { tags: "slow" },
   async (minutes) => {
     const { world, board, loseProbe, pass, powerCut, jumpWall, told } = await withBoard();
     board.disconnect();

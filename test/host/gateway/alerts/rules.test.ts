@@ -25,6 +25,7 @@ test("a new rule counts the time of a breach that lasts, and does not report one
 
 test.each([10 * HOUR, -10 * HOUR])(
   "a step of the clock by %i ms neither shortens nor repeats a breach",
+  { tags: "slow" },
   async (ms) => {
     const { stay, phone, jumpWall } = await freezer({ ignore: [{ code: "CLOCK_SET" }] });
     await stay(10, -5);
@@ -39,7 +40,9 @@ test.each([10 * HOUR, -10 * HOUR])(
   },
 );
 
-test("an alert outlasts a start with a clock that is behind, and ends with the breach", async () => {
+test("an alert outlasts a start with a clock that is behind, and ends with the breach", {
+  tags: "slow",
+}, async () => {
   const { stay, phone, powerCut } = await freezer();
   await stay(25, -5);
   await powerCut(-5 * HOUR);
@@ -61,7 +64,7 @@ test("a rule with staleSeconds stands through a restart until the next reading",
   ]);
 });
 
-test("an alert names a long gap in the readings of its breach", async () => {
+test("an alert names a long gap in the readings of its breach", { tags: "slow" }, async () => {
   const { stay, pass, phone } = await freezer();
   await stay(5, -5);
   await pass(39 * MINUTE);

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** When a device counts as silent. Only the watch and the presence board run here, so hours are cheap. */
 import { expect, test } from "vitest";
 import { Findings } from "../../../../host/gateway/alerts/findings.ts";

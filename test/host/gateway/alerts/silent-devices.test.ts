@@ -44,6 +44,7 @@ test("outages teach no patience", async () => {
 
 test.each(["die", "freeze"] as const)(
   "a new board that does %s again and again is reported in time",
+  { tags: "slow" },
   async (how) => {
     const { world, device, pass, open } = await alertRig();
     const board = await device("pot", { everyMs: 1000 });
@@ -60,7 +61,9 @@ test.each(["die", "freeze"] as const)(
   },
 );
 
-test("an outage of a board that reports each minute does not delay the next alert", async () => {
+test("an outage of a board that reports each minute does not delay the next alert", {
+  tags: "slow",
+}, async () => {
   const { device, pass, open } = await alertRig();
   const board = await device("pot", { everyMs: MINUTE });
   for (const minutes of [9, 7]) {
@@ -73,7 +76,9 @@ test("an outage of a board that reports each minute does not delay the next aler
   }
 });
 
-test("outages of one length are each reported if the device works for a while between them", async () => {
+test("outages of one length are each reported if the device works for a while between them", {
+  tags: "slow",
+}, async () => {
   const { device, pass, phone } = await alertRig();
   const board = await device("pot", { everyMs: MINUTE });
   for (let outage = 0; outage < 5; outage += 1) {

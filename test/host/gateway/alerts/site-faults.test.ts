@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** The alerts of a site through partitions, a blocked forwarder and a stopped rollout. */
 import { expect, test } from "vitest";
 import type { Store } from "../../../../host/cluster/records/store.ts";
@@ -51,30 +52,36 @@ test.each(byTier({ short: ["barn"], hunt: ["attic", "barn"] }))(
   },
 );
 
-test("a partitioned node that learns of its removal ends the alert that it has sent", async () => {
-  const removal = Promise.withResolvers<void>();
-  const { world, site, got } = await siteOf(1, {
-    alerts: ({ name }) => (name === "barn" ? { removed: removal.promise } : {}),
-  });
-  site.inject("partition", { at: "barn" });
-  await world.pass("2m");
-  removal.resolve();
-  await world.pass(500);
-  expect(sentBy(got, "barn")).toEqual(["firing NO_MAJORITY", "resolved NO_MAJORITY"]);
-  await world.pass("2m");
-  expect(sentBy(got, "barn")).toHaveLength(2);
-});
+test.runIf(IS_HUNT)(
+  "a partitioned node that learns of its removal ends the alert that it has sent",
+  async () => {
+    const removal = Promise.withResolvers<void>();
+    const { world, site, got } = await siteOf(1, {
+      alerts: ({ name }) => (name === "barn" ? { removed: removal.promise } : {}),
+    });
+    site.inject("partition", { at: "barn" });
+    await world.pass("2m");
+    removal.resolve();
+    await world.pass(500);
+    expect(sentBy(got, "barn")).toEqual(["firing NO_MAJORITY", "resolved NO_MAJORITY"]);
+    await world.pass("2m");
+    expect(sentBy(got, "barn")).toHaveLength(2);
+  },
+);
 
-test("a device that falls silent long after a node has gone has an alert of its own", async () => {
-  const { world, site } = await siteOf(1);
-  site.inject("power cut", { at: "attic" });
-  await world.pass("5m");
-  site.boards.fridge.setPower(false);
-  await world.pass("3m");
-  expect(openAt(site.nodeNamed("barn")).sort()).toEqual(["BOX_GONE", "DEVICE_SILENT"]);
-});
+test.runIf(IS_HUNT)(
+  "a device that falls silent long after a node has gone has an alert of its own",
+  async () => {
+    const { world, site } = await siteOf(1);
+    site.inject("power cut", { at: "attic" });
+    await world.pass("5m");
+    site.boards.fridge.setPower(false);
+    await world.pass("3m");
+    expect(openAt(site.nodeNamed("barn")).sort()).toEqual(["BOX_GONE", "DEVICE_SILENT"]);
+  },
+);
 
-test.each(byTier({ short: ["loses the role"], hunt: ["loses the role", "dies"] }))(
+test.runIf(IS_HUNT).each(byTier({ short: ["loses the role"], hunt: ["loses the role", "dies"] }))(
   "the alert of a blocked forwarder ends when its node %s",
   async (how) => {
     const { world, site } = await siteOf(1);

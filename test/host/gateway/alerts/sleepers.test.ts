@@ -55,7 +55,9 @@ test("a board that has found no gateway gets the time that it backs off for", ()
   expect(isOverdue(HOUR, -1000 * HOUR, 4 * HOUR)).toBe(true);
 });
 
-test("readings within a dead band are not stale, but one that was repeated at each wake-up is", async () => {
+test("readings within a dead band are not stale, but one that was repeated at each wake-up is", {
+  tags: "slow",
+}, async () => {
   const { world, tank, pass, phone } = await started(MINUTE);
   const cellar = await Sleeper.add(world, "cellar");
   let wakeUps = 0;

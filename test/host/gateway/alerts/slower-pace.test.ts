@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A pump may report each minute while it runs, and far less often while it rests. */
 import { expect, test } from "vitest";
 import { alertRig, MINUTE } from "../../../support/gateway/alert-rig.ts";

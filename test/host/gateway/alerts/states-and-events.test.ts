@@ -7,6 +7,7 @@ import type { DeviceModel } from "../../../../host/model/device-model.ts";
 import { receiverOf } from "../../../../host/observe/receivers.ts";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 
 async function rigOf(settings: Partial<AlertSettings> = {}, more: Partial<GatewayOptions> = {}) {
   const devices = new ModelledDevices();
@@ -258,16 +259,19 @@ describe("an alert is sent again", () => {
     expect([hall.got.length, attic.got.length]).toEqual([1, 1]);
   });
 
-  test("a few times while three hundred devices join it one by one, and the last time with all", async () => {
-    const { port, pass, phone } = await rigOf();
-    for (let number = 0; number < 300; number += 1) {
-      port(`room-${number}`, flag("smoke")).report({ alarm: true });
-      await pass(90);
-    }
-    await pass(10 * MINUTE);
-    expect(phone.got.length).toBeLessThanOrEqual(4);
-    expect(phone.got.at(-1)?.alert.deviceCount).toBe(300);
-  });
+  test.runIf(IS_HUNT)(
+    "a few times while three hundred devices join it one by one, and the last time with all",
+    async () => {
+      const { port, pass, phone } = await rigOf();
+      for (let number = 0; number < 300; number += 1) {
+        port(`room-${number}`, flag("smoke")).report({ alarm: true });
+        await pass(90);
+      }
+      await pass(10 * MINUTE);
+      expect(phone.got.length).toBeLessThanOrEqual(4);
+      expect(phone.got.at(-1)?.alert.deviceCount).toBe(300);
+    },
+  );
 
   test("when its severity rises, and Alertmanager's alert with the former label is ended", async () => {
     const posts: { labels: { severity: string }; endsAt: string }[][] = [];

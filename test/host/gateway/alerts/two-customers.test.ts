@@ -180,6 +180,7 @@ test.each(ORDERS.flatMap((order, at) => pausesOf(at).map((pauseMs) => [order.joi
 
 test.each(seedsByTier({ short: 1, hunt: 80 }))(
   "each customer is told, and of nobody else, seed %i",
+  { tags: "slow" },
   async (seed) => {
     const site = await openSite();
     const { gateway, world, customers, got, warm, boards, topics, pass, open } = site;

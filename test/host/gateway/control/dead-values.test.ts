@@ -45,7 +45,7 @@ test.each([READERS[0], READERS[2]])(
   },
 );
 
-test("a short reconnection switches nothing", async () => {
+test("a short reconnection switches nothing", { tags: "slow" }, async () => {
   const { site, load, cut } = await rig({ outputs: [COLD] });
   let wasOff = false;
   site.world.every(1000, () => (wasOff ||= !load.isOn));

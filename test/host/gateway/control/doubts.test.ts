@@ -73,7 +73,7 @@ describe("the saved cache of a bridge that has crashed", () => {
   test.each([
     ["a reading that the cache cannot have starts a load", "20m", true],
     ["one that the sensor has had until shortly before starts none", "2m", false],
-  ])("in a sensor's first report, %s", async (_, coldFor, isStarted) => {
+  ])("in a sensor's first report, %s", { tags: "slow" }, async (_, coldFor, isStarted) => {
     const warm = 'device("zigbee2mqtt-room").temperature > 15';
     const { site, pump, bridge } = await rig({ outputs: [{ ...PUMP, name: "cool", while: warm }] });
     bridge.addSensor("room", () => ({ temperature: 20 })).report();
@@ -119,7 +119,9 @@ describe("the saved cache of a bridge that has crashed", () => {
   });
 });
 
-test("a bridge that is silent after a restart is reported, although its broker retains that it is online", async () => {
+test("a bridge that is silent after a restart is reported, although its broker retains that it is online", {
+  tags: "slow",
+}, async () => {
   const { site, bridge } = await rig({ interlocks: [FLOOD] });
   site.inject("power cut", { at: site.node, for: "10s" });
   await site.pass(1);
@@ -128,7 +130,7 @@ test("a bridge that is silent after a restart is reported, although its broker r
   expect(site.phoneLines()).toContainEqual(expect.stringMatching(/^firing .*silent: zigbee2mqtt-bridge/));
 });
 
-test("a bridge without the integration is named before any gap", async () => {
+test("a bridge without the integration is named before any gap", { tags: "slow" }, async () => {
   for (const hasHomeAssistant of [false, true]) {
     const { site, codes } = await rig(undefined, { hasHomeAssistant });
     await site.pass(600);

@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** A thermostat's values keep their meaning through updates, rollbacks, spare boards and a flash by cable. */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

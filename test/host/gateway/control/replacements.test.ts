@@ -8,7 +8,7 @@ import { createSimulation } from "../../../../host/exports/testing.ts";
 import type { Board } from "../../../../host/simulation/tools/site/devices/board.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
 import { createAppFolder } from "../../../support/boards/app-folder.ts";
-import { byTier } from "../../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../../support/tier.ts";
 import { draftRelease } from "../../../support/updates/draft-release.ts";
 
 const SETTINGS = `site: lift
@@ -78,52 +78,63 @@ async function open(nodes: number) {
   };
 }
 
-test("a replacement of another version gets settings and totals in its units, and starts nothing", async () => {
-  const { site, board, ask, device, pass, command, totals, alerts } = await open(
-    byTier({ short: 1, hunt: 3 }),
-  );
-  await command("calibrate-probe", { reference: 200 });
-  await command("work", { amount: 500 });
-  await ask("shadow/set", { desired: { doses: [{ amount: 2 }] }, enforce: true });
-  await board.update(await draftRelease("1.1.0", join(SECOND, "app.ts")));
-  await pass("15m");
-  const doses = [{ amount: 2000 }];
-  expect(site.gateway.shadow("pit").tables?.doses).toEqual({ reported: doses, desired: doses });
-  await ask("shadow/set", { desired: { doses: null } });
-  await command("storm");
-  await command("tune");
-  await command("work", { amount: 2400 });
-  await pass("2m");
-  expect(device()?.reported).toMatchObject({ start: 2500, stop: 300, pump: true });
-  expect(alerts("RULE_MISMATCH").join()).toMatch(/^(?=.*30 still counts in cm)(?=.*280 has no unit)/);
+test.runIf(IS_HUNT)(
+  "a replacement of another version gets settings and totals in its units, and starts nothing",
+  async () => {
+    const { site, board, ask, device, pass, command, totals, alerts } = await open(
+      byTier({ short: 1, hunt: 3 }),
+    );
+    await command("calibrate-probe", { reference: 200 });
+    await command("work", { amount: 500 });
+    await ask("shadow/set", { desired: { doses: [{ amount: 2 }] }, enforce: true });
+    await board.update(await draftRelease("1.1.0", join(SECOND, "app.ts")));
+    await pass("15m");
+    const doses = [{ amount: 2000 }];
+    expect(site.gateway.shadow("pit").tables?.doses).toEqual({ reported: doses, desired: doses });
+    await ask("shadow/set", { desired: { doses: null } });
+    await command("storm");
+    await command("tune");
+    await command("work", { amount: 2400 });
+    await pass("2m");
+    expect(device()?.reported).toMatchObject({ start: 2500, stop: 300, pump: true });
+    expect(alerts("RULE_MISMATCH").join()).toMatch(/^(?=.*30 still counts in cm)(?=.*280 has no unit)/);
 
-  board.replace();
-  await pass("3s");
-  site.inject("crash", { at: site.ownerOf("pit"), for: "2m" });
-  await pass("10m");
-  expect(device()?.reported).toMatchObject({ start: 250, stop: 30, speed: 0, pump: false });
-  expect(site.gateway.shadow("pit").tables?.doses?.reported).toEqual([{ amount: 0.5 }]);
-  expect([totals(), Math.round(device()?.metrics[0]?.value ?? 0)]).toEqual([{ runTime: 540, place: 0 }, 180]);
-  expect(alerts("REPLACEMENT_INCOMPLETE")).toEqual([
-    expect.stringContaining("lacks the total place, the calibration probe, the setting speed of the old one"),
-  ]);
+    board.replace();
+    await pass("3s");
+    site.inject("crash", { at: site.ownerOf("pit"), for: "2m" });
+    await pass("10m");
+    expect(device()?.reported).toMatchObject({ start: 250, stop: 30, speed: 0, pump: false });
+    expect(site.gateway.shadow("pit").tables?.doses?.reported).toEqual([{ amount: 0.5 }]);
+    expect([totals(), Math.round(device()?.metrics[0]?.value ?? 0)]).toEqual([
+      { runTime: 540, place: 0 },
+      180,
+    ]);
+    expect(alerts("REPLACEMENT_INCOMPLETE")).toEqual([
+      expect.stringContaining(
+        "lacks the total place, the calibration probe, the setting speed of the old one",
+      ),
+    ]);
 
-  await ask("device/replacement", { use: "old" });
-  await ask("device/replacement", { use: "new", names: ["speed"] });
-  await pass("2m");
-  expect([totals(), Math.round(device()?.metrics[0]?.value ?? 0)]).toEqual([{ runTime: 540, place: 3 }, 200]);
-  expect([alerts("REPLACEMENT_INCOMPLETE"), device()?.reported?.speed]).toEqual([[], 0]);
+    await ask("device/replacement", { use: "old" });
+    await ask("device/replacement", { use: "new", names: ["speed"] });
+    await pass("2m");
+    expect([totals(), Math.round(device()?.metrics[0]?.value ?? 0)]).toEqual([
+      { runTime: 540, place: 3 },
+      200,
+    ]);
+    expect([alerts("REPLACEMENT_INCOMPLETE"), device()?.reported?.speed]).toEqual([[], 0]);
 
-  board.replace();
-  await pass("2m");
-  expect([alerts("REPLACEMENT_INCOMPLETE").join(), totals().runTime]).toEqual([
-    expect.stringContaining("probe"),
-    540,
-  ]);
-  await command("calibrate-probe", { reference: "200" });
-  await pass("1m");
-  expect(alerts("REPLACEMENT_INCOMPLETE").join()).not.toContain("probe");
-});
+    board.replace();
+    await pass("2m");
+    expect([alerts("REPLACEMENT_INCOMPLETE").join(), totals().runTime]).toEqual([
+      expect.stringContaining("probe"),
+      540,
+    ]);
+    await command("calibrate-probe", { reference: "200" });
+    await pass("1m");
+    expect(alerts("REPLACEMENT_INCOMPLETE").join()).not.toContain("probe");
+  },
+);
 
 test("a replacement's loads wait for a calibration, also through a power cut without a link", async () => {
   const { site, board, ask, pass, command, device, alerts } = await open(1);

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The log's compact format gives back exactly what it was given. */
 import { crc32 } from "node:zlib";
 import { expect, test } from "vitest";

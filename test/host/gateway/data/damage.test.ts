@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Part of a gateway's data is lost or damaged: what is left is kept, and what can be is built anew from it.
  */

@@ -47,29 +47,33 @@ test.each([
   ["crash", 7],
   ["shutdown", 7],
   [undefined, undefined],
-] as const)("readings that wait for a full disk are counted if a %s loses them", async (fault, lost) => {
-  const site = new AutomatedSite({});
-  const sensor = site.addMqttDevice("bridge", { qos: 0 });
-  await site.open();
-  const { node } = site;
-  const report = async (temperature: number): Promise<void> => {
-    sensor.publish("zigbee2mqtt/room", { temperature });
-    await site.pass(10);
-  };
-  await report(0);
-  const free = site.inject("full disk", { at: node });
-  for (let count = 1; count <= 7; count += 1) await report(count);
-  if (fault) site.inject(fault, { at: node, for: "10s" });
-  await site.pass(20);
-  free();
-  const countedAfterCrash = async (): Promise<string | undefined> => {
-    await site.pass(10);
-    site.inject("crash", { at: node, for: "1s" });
-    await site.pass(400);
-    return /discarded (\d+) readings from zigbee2mqtt-room/.exec(site.openAlerts().join())?.[1];
-  };
-  expect([await countedAfterCrash(), await countedAfterCrash()]).toEqual([lost?.toString(), undefined]);
-});
+] as const)(
+  "readings that wait for a full disk are counted if a %s loses them",
+  { tags: "slow" },
+  async (fault, lost) => {
+    const site = new AutomatedSite({});
+    const sensor = site.addMqttDevice("bridge", { qos: 0 });
+    await site.open();
+    const { node } = site;
+    const report = async (temperature: number): Promise<void> => {
+      sensor.publish("zigbee2mqtt/room", { temperature });
+      await site.pass(10);
+    };
+    await report(0);
+    const free = site.inject("full disk", { at: node });
+    for (let count = 1; count <= 7; count += 1) await report(count);
+    if (fault) site.inject(fault, { at: node, for: "10s" });
+    await site.pass(20);
+    free();
+    const countedAfterCrash = async (): Promise<string | undefined> => {
+      await site.pass(10);
+      site.inject("crash", { at: node, for: "1s" });
+      await site.pass(400);
+      return /discarded (\d+) readings from zigbee2mqtt-room/.exec(site.openAlerts().join())?.[1];
+    };
+    expect([await countedAfterCrash(), await countedAfterCrash()]).toEqual([lost?.toString(), undefined]);
+  },
+);
 
 test("a gateway with an uplink stops and starts on a full disk, and later forwards each reading once", async () => {
   const site = new AutomatedSite({ forward: { url: "mqtt://cloud.invalid" } });

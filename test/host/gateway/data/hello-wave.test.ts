@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** A large fleet that connects at once causes no storm of checkpoints. */
 import { expect, test } from "vitest";
 import { SavedRows } from "../../../../host/gateway/data/state/saved-rows.ts";

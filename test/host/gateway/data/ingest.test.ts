@@ -224,7 +224,7 @@ describe("strangers and limits", () => {
     expect(world.gateway.info().totals.refused).toBeGreaterThanOrEqual(4);
   });
 
-  test("too many unsynced messages of one device are asked for again", async () => {
+  test("too many unsynced messages of one device are asked for again", { tags: "slow" }, async () => {
     const { world, device } = await started({}, 500);
     for (let seq = 1; seq <= 70; seq += 1) {
       device.raw({ kind: "telemetry", boot: 1, seq, uptimeUs: seq, readings: [] });

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The model of third-party devices: kinds, units, identity, time, limits and what inspection shows. */
 import { describe, expect, test } from "vitest";
 import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";

@@ -101,6 +101,7 @@ test.each([
   [undefined, false],
 ] as const)(
   "a full disk does not hold up a leak, and what a %s then loses is counted",
+  { tags: "slow" },
   async (fault, isLost) => {
     const flood = { name: "flood", device: "tasmota-plug", state: "power", while: 'device("s-floor").wet' };
     const { site, meter, stored } = await rig({ interlocks: [flood] });

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the adapter of MQTT devices publishes for a write, and which messages count as an answer. */
 import { describe, expect, test, vi } from "vitest";
 import { AdapterTap } from "../../../support/gateway/adapter-tap.ts";

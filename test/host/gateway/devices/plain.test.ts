@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Plain MQTT devices: payloads as the families' public documentation prints them become the right metrics,
  * states and commands.

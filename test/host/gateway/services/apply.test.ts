@@ -100,7 +100,9 @@ test("a device as it was, also from a state that was built anew; what is too old
   expect(world.gateway.deviceAt("a", 5)).toEqual({ device: "a", timeMs: 5 });
 });
 
-test("what a device reports all day takes no more room than the readings' time allows", async () => {
+test("what a device reports all day takes no more room than the readings' time allows", {
+  tags: "slow",
+}, async () => {
   const { world, apply } = await group(1, { retentionMs: { raw: 60_000 } });
   const times: number[] = [];
   for (let fanOnC = 0; fanOnC < 30; fanOnC += 1) {

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Requests over MQTT are checked before anything is done, for every verb. */
 import { expect, test } from "vitest";
 import {

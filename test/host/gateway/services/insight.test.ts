@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** What a gateway knows of itself, in virtual time, with the models that ship. */
 import { expect, test } from "vitest";
 import { every } from "../../../../host/io/every.ts";
@@ -7,6 +8,7 @@ import { forecast, oddOnes } from "../../../../host/server/tasks/learning-tasks.
 import { ERRORS } from "../../../../protocols/table.ts";
 import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 
 const learning = { forecast, oddOnes };
 const WARM = { rules: [{ name: "warm", metric: "temperature", device: "freezer", above: 10 }] };
@@ -82,46 +84,49 @@ test("the same change again and again is one cause", async () => {
   ]);
 });
 
-test("a setting that is changed all day is no suspect, unless its value is new or the alert has followed it", async () => {
-  const { world, pass, open, device } = await alertRig(WARM);
-  let celsius = 4;
-  await device("freezer", { value: () => celsius + world.random.unit() });
-  await device("fridge", { everyMs: 50_000 });
-  await device("oven", { app: "oven", everyMs: 50_000 });
-  await pass(MINUTE);
-  for (const lamp of [10, 90, 30, 70]) {
-    void world.gateway.setDesired("fridge", { lamp });
-    void world.gateway.setDesired("oven", { fan: lamp });
-    await pass(15 * MINUTE);
-  }
-  const warmedAfter = async (patch: Record<string, number>) => {
-    void world.gateway.setDesired("freezer", patch);
+test.runIf(IS_HUNT)(
+  "a setting that is changed all day is no suspect, unless its value is new or the alert has followed it",
+  async () => {
+    const { world, pass, open, device } = await alertRig(WARM);
+    let celsius = 4;
+    await device("freezer", { value: () => celsius + world.random.unit() });
+    await device("fridge", { everyMs: 50_000 });
+    await device("oven", { app: "oven", everyMs: 50_000 });
     await pass(MINUTE);
-    celsius = 14;
-    await pass(3 * MINUTE);
-    const causes = world.gateway.causes(open()[0]?.id ?? "");
-    celsius = 4;
-    await pass(HOUR);
-    const rank = causes.findIndex(({ cause }) => cause.includes("got the setting"));
-    return [rank + 1, causes[rank]?.evidence.split("; ")[1]];
-  };
-  expect(await warmedAfter({ lamp: 50 })).toEqual([
-    2,
-    "a similar change happened 4 times before, and no such alert followed.",
-  ]);
-  expect(await warmedAfter({ lamp: 100 })).toEqual([
-    1,
-    "a similar change happened once before, and such an alert followed once.",
-  ]);
-  // Among the harmless, but it has done harm.
-  expect((await warmedAfter({ lamp: 50 }))[0]).toBe(1);
-  expect(await warmedAfter({ fan: 50 })).toEqual([1, undefined]);
-  for (const target of [12, 16]) await warmedAfter({ target });
-  expect(await warmedAfter({ target: 14 })).toEqual([
-    1,
-    "a similar change happened 2 times before, and such an alert followed 2 times.",
-  ]);
-});
+    for (const lamp of [10, 90, 30, 70]) {
+      void world.gateway.setDesired("fridge", { lamp });
+      void world.gateway.setDesired("oven", { fan: lamp });
+      await pass(15 * MINUTE);
+    }
+    const warmedAfter = async (patch: Record<string, number>) => {
+      void world.gateway.setDesired("freezer", patch);
+      await pass(MINUTE);
+      celsius = 14;
+      await pass(3 * MINUTE);
+      const causes = world.gateway.causes(open()[0]?.id ?? "");
+      celsius = 4;
+      await pass(HOUR);
+      const rank = causes.findIndex(({ cause }) => cause.includes("got the setting"));
+      return [rank + 1, causes[rank]?.evidence.split("; ")[1]];
+    };
+    expect(await warmedAfter({ lamp: 50 })).toEqual([
+      2,
+      "a similar change happened 4 times before, and no such alert followed.",
+    ]);
+    expect(await warmedAfter({ lamp: 100 })).toEqual([
+      1,
+      "a similar change happened once before, and such an alert followed once.",
+    ]);
+    // Among the harmless, but it has done harm.
+    expect((await warmedAfter({ lamp: 50 }))[0]).toBe(1);
+    expect(await warmedAfter({ fan: 50 })).toEqual([1, undefined]);
+    for (const target of [12, 16]) await warmedAfter({ target });
+    expect(await warmedAfter({ target: 14 })).toEqual([
+      1,
+      "a similar change happened 2 times before, and such an alert followed 2 times.",
+    ]);
+  },
+);
 
 test("a neighbour that moves first is the cause; one elsewhere, or one that follows, is none", async () => {
   const { world, pass, open, device } = await alertRig(WARM);

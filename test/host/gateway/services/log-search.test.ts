@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Log search: what devices said is found at each node, a bounded page at a time. */
 import { expect, test } from "vitest";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";

@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** What is past its time is gone after one round, however large the fleet is, and nobody waits for it. */
 import { expect, test } from "vitest";
 import { EXPIRE_MS, Maintenance, TICK_MS } from "../../../../host/gateway/services/upkeep/maintenance.ts";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** A node serves devices while it catches up, and the log that it copies has all their earlier settings. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { entriesOf } from "../../../../host/gateway/data/state/device-row.ts";
@@ -7,6 +8,7 @@ import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source
 import type { Patch } from "../../../../host/model/outside-values.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 
 let site: TalkingSite;
 let board: DeviceModel;
@@ -150,7 +152,7 @@ test("a board that got only a new change gets the rest, also when there is nothi
   expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
 });
 
-test("the board also gets the rest if the node crashes before it has caught up", async () => {
+test.runIf(IS_HUNT)("the board also gets the rest if the node crashes before it has caught up", async () => {
   await sendOnlyTheLamp();
   await site.kill("cellar");
   await site.open("cellar");
@@ -161,7 +163,7 @@ test("the board also gets the rest if the node crashes before it has caught up",
   expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
 });
 
-test("another node that takes the board over sends the rest", async () => {
+test.runIf(IS_HUNT)("another node that takes the board over sends the rest", async () => {
   await sendOnlyTheLamp();
   await site.pass(5_000);
   await site.give(["one"], "barn");

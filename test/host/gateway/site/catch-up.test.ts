@@ -5,7 +5,7 @@ import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
 import { GOOD_LINK } from "../../../../host/simulation/machine/peer-network.ts";
 import { headerOf, isInRows } from "../../../../host/store/history/chunk.ts";
 import { NODES, TalkingSite } from "../../../support/gateway/talking-site.ts";
-import { seedsByTier } from "../../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../../support/tier.ts";
 
 const MINUTE_MS = 60_000;
 const LOG_BYTES = 96 * 1024;
@@ -83,7 +83,7 @@ test("nodes that join a gateway whose log has lost its beginning get its history
   expect(site.differences("cellar", "barn")).toEqual([]);
 });
 
-test("a node gets the history compressed", async () => {
+test.runIf(IS_HUNT)("a node gets the history compressed", async () => {
   await begin({ logBytesMax: 32 * 1024 });
   await site.stop("cellar");
   await site.pass(10 * MINUTE_MS);
@@ -119,30 +119,33 @@ test("history goes on where it was when the node is restarted, and nothing count
   expect(site.differences("cellar", "attic")).toEqual([]);
 });
 
-test("within the budget, while it serves; and it leaves forwarding to who is level", async () => {
-  const catchUpBytesPerSecond = 2_000;
-  await begin({ logBytesMax: 1e9, copies: { catchUpBytesPerSecond } });
-  await site.stop("cellar");
-  await site.pass(15 * MINUTE_MS);
-  // It is the first in line for the forwarder's office.
-  for (const name of ["attic", "barn"]) await site.stop(name);
-  const sent = site.watch("cellar");
-  await site.open("cellar");
-  await site.pass(1_000);
-  await site.open("attic");
-  await site.give(["one", "two"], "cellar");
-  await site.pass(50_000);
-  // Eight seconds at once, and a page of debt.
-  expect(sent.bytes).toBeLessThan((50 + 8) * catchUpBytesPerSecond + site.segmentBytes);
-  await site.pass(30_500);
-  expect(site.lacks("cellar", "log")).toBe(true);
-  expect([...site.devices.values()].map(({ open, held }) => open && held <= 1)).toEqual([true, true]);
-  await caughtUp("cellar");
-  await site.pass(MINUTE_MS);
-  expect(sent.statePages).toBe(0);
-  expect(site.differences("cellar", "attic")).toEqual([]);
-  expect(site.misforwarded()).toEqual([]);
-});
+test.runIf(IS_HUNT)(
+  "within the budget, while it serves; and it leaves forwarding to who is level",
+  async () => {
+    const catchUpBytesPerSecond = 2_000;
+    await begin({ logBytesMax: 1e9, copies: { catchUpBytesPerSecond } });
+    await site.stop("cellar");
+    await site.pass(15 * MINUTE_MS);
+    // It is the first in line for the forwarder's office.
+    for (const name of ["attic", "barn"]) await site.stop(name);
+    const sent = site.watch("cellar");
+    await site.open("cellar");
+    await site.pass(1_000);
+    await site.open("attic");
+    await site.give(["one", "two"], "cellar");
+    await site.pass(50_000);
+    // Eight seconds at once, and a page of debt.
+    expect(sent.bytes).toBeLessThan((50 + 8) * catchUpBytesPerSecond + site.segmentBytes);
+    await site.pass(30_500);
+    expect(site.lacks("cellar", "log")).toBe(true);
+    expect([...site.devices.values()].map(({ open, held }) => open && held <= 1)).toEqual([true, true]);
+    await caughtUp("cellar");
+    await site.pass(MINUTE_MS);
+    expect(sent.statePages).toBe(0);
+    expect(site.differences("cellar", "attic")).toEqual([]);
+    expect(site.misforwarded()).toEqual([]);
+  },
+);
 
 test("a clock that is put right moves the readings before it, and those after it follow on", async () => {
   await begin();

@@ -1,4 +1,5 @@
-// @module-tag slow
+// @module-tag hunt
+// @module-tag release
 /** Gateways that copy each other's logs, after retention has removed the beginnings of those logs. */
 import { expect, test } from "vitest";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";

@@ -86,7 +86,9 @@ describe("three gateways", () => {
     for (const name of NAMES) expect(rig.values(name, "one")).toEqual(rig.values("barn", "one"));
   });
 
-  test("messages between them are lost, doubled and overtaken: nothing is missing", async () => {
+  test("messages between them are lost, doubled and overtaken: nothing is missing", {
+    tags: "slow",
+  }, async () => {
     rig.network.conditions = { loss: 0.2, duplication: 0.2, delayMsMin: 0.2, delayMsMax: 30 };
     for (const to of ["barn", "cellar", "attic", "barn"]) {
       await say(15);
@@ -133,7 +135,9 @@ describe("three gateways", () => {
     for (const name of NAMES) expect(valuesOf(name)).toEqual(all());
   });
 
-  test("what two gateways took while they did not hear each other counts once", async () => {
+  test("what two gateways took while they did not hear each other counts once", {
+    tags: "slow",
+  }, async () => {
     cut("attic", "barn");
     cut("attic", "cellar");
     await say(3);
@@ -155,7 +159,9 @@ describe("three gateways", () => {
     expect(one.held).toBe(0);
   });
 
-  test("a gateway that only copied takes over at once after a new disk has read its log", async () => {
+  test("a gateway that only copied takes over at once after a new disk has read its log", {
+    tags: "slow",
+  }, async () => {
     await say(20);
     await rig.kill("attic", { isDiskLost: true });
     await rig.open("attic");
@@ -167,7 +173,7 @@ describe("three gateways", () => {
     expect(one.open).toBe(true);
   });
 
-  test("the third disk gets many records at a time", async () => {
+  test("the third disk gets many records at a time", { tags: "slow" }, async () => {
     const frames = [0, 0];
     rig.network.observer = {
       sent: (from, to, message) => {
@@ -195,7 +201,9 @@ describe("three gateways", () => {
 });
 
 describe("without a second disk", () => {
-  test("nothing is told durable for five seconds, then it is, with an alert until another is back", async () => {
+  test("nothing is told durable for five seconds, then it is, with an alert until another is back", {
+    tags: "slow",
+  }, async () => {
     await rig.kill("barn");
     await rig.kill("cellar");
     one.telemetry([0]);
@@ -217,7 +225,7 @@ describe("without a second disk", () => {
   });
 });
 
-test("what a gateway took while it was alone is on the nodes that join it", async () => {
+test("what a gateway took while it was alone is on the nodes that join it", { tags: "slow" }, async () => {
   const site = new SiteRig(8, NAMES);
   const pass = (ms: number) => site.world.clock.advance(ms);
   try {

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";
 import type { SimulatedNode } from "../../../../host/simulation/tools/site/node.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
+import { byTier } from "../../../support/tier.ts";
 
 const RULES = [
   {
@@ -98,7 +99,7 @@ test("a node does not bring back the states that it stored before a partition", 
   expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: true })));
 });
 
-test.each([0.3, 5])(
+test.each(byTier({ short: [0.3], hunt: [0.3, 5] }))(
   "the owner reports the desired version while a state changes every %d s",
   async (seconds) => {
     const { site, entry, client } = await rig();

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What a node does with a board that another node has served until now. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { SimulatedClient } from "../../../../host/simulation/machine/broker.ts";

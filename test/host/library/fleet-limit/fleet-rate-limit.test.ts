@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A member of a fleet's rate limit at a store that answers, refuses, or is silent; time is simulated. */
 import { describe, expect, test } from "vitest";
 import type { WriteResult } from "../../../../host/cluster/client/kv-client.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Which instance gets a request while others restart, drain, fail or hang. The test plays the instances. */
 import { expect, test } from "vitest";
 import { forward } from "../../../../host/library/proxy/forward.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Proxies of a site's nodes, which find each other's services; in the hunt on a site of real gateways. */
 import { once } from "node:events";
 import { request } from "node:http";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Members that lose their disks, and groups that begin, on simulated disks and a simulated network. */
 import { expect, test } from "vitest";
 import { Cluster, type Member, MODES, type Mode } from "../../../support/replication/cluster.ts";

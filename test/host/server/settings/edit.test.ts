@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi config` on a data folder that no gateway uses at the moment. */
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Versions on trial, with a gateway whose health the test decides. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Two nodes of a site with data folders of their own and one store between them. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

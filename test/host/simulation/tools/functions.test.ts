@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `buildFunctions()`: the functions of an AssemblyScript file, called by themselves. */
 import { expect, test } from "vitest";
 import { buildFunctions } from "../../../../host/exports/testing.ts";

@@ -138,7 +138,7 @@ test("a calm site stores all that is measured", async () => {
   expect(readings).toBeGreaterThanOrEqual(20 * 3 * 9);
 });
 
-test("a seed repeats its run, and another seed has another", async () => {
+test.runIf(IS_HUNT)("a seed repeats its run, and another seed has another", async () => {
   const seed = seedOr(5);
   const small = { forMs: 15_000, boards: 4 };
   const first = await world(seed, small);

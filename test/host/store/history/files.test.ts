@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Closed periods of the history in files, on a simulated disk. */
 import { expect, test } from "vitest";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";

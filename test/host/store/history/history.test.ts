@@ -203,7 +203,7 @@ describe("querying", () => {
     expect(history.query(empty, { ...ALL, resolution: "raw" })).toEqual({ points: [], nextMs: undefined });
   });
 
-  test("bounds the spans it looks at and says where to go on", async () => {
+  test("bounds the spans it looks at and says where to go on", { tags: "slow" }, async () => {
     const days = Array.from({ length: QUERY_SPANS_MAX + 10 }, (_, day) => day);
     const { store, history } = await stored(days.map((day) => reading(NOW_MS + day * DAY_MS, day)));
     const all = { ...ALL, toMs: NOW_MS * 3 };
@@ -256,7 +256,9 @@ test("a query that ends beyond all times ends too", async () => {
 });
 
 describe("expiring", () => {
-  test("takes each resolution at its own time, in bounded steps, and leaves what is younger", async () => {
+  test("takes each resolution at its own time, in bounded steps, and leaves what is younger", {
+    tags: "slow",
+  }, async () => {
     const store = memoryState();
     const history = new History({ retentionMs: { raw: DAY_MS, minute: 20 * DAY_MS, hour: 300 * DAY_MS } });
     // Forty days, with so much in each minute that it gets a roll-up.

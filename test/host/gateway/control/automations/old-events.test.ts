@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A gateway cannot move the times that it stored before its last start, so an old event can look new. */
 import { expect, test } from "vitest";
 import { AutomatedSite } from "../../../../support/automations/site.ts";

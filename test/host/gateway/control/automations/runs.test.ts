@@ -97,7 +97,7 @@ test("a pause that leaves the pump on raises an alert", async () => {
   expect(problems()).toContain("step 3 (set on to false on pump) was skipped");
 });
 
-test("a message is not published again if its node dies just after it", async () => {
+test("a message is not published again if its node dies just after it", { tags: "slow" }, async () => {
   const { site, wet, problems } = await rig({ steps: [{ publish: "siren" }] }, 3);
   let count = 0;
   // The siren listens at another node, so that it would also get a repetition.

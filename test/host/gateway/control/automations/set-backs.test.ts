@@ -84,16 +84,22 @@ test("a fan goes off after a crash, and the heater that was still to start does 
   expect(powers()).toEqual({ fan: false, heater: false });
 });
 
-test.each(["crash", "pause"] as const)("a fan runs on after its heater, also after a %s", async (event) => {
-  const run = await started(DRY);
-  await run[event]();
-  await run.site.pass(30);
-  expect(run.powers()).toEqual({ fan: true, heater: false });
-  await run.site.pass(100);
-  expect(run.powers()).toEqual({ fan: false, heater: false });
-});
+test.each(["crash", "pause"] as const)(
+  "a fan runs on after its heater, also after a %s",
+  { tags: "slow" },
+  async (event) => {
+    const run = await started(DRY);
+    await run[event]();
+    await run.site.pass(30);
+    expect(run.powers()).toEqual({ fan: true, heater: false });
+    await run.site.pass(100);
+    expect(run.powers()).toEqual({ fan: false, heater: false });
+  },
+);
 
-test("a run-on begins only when the heater has confirmed, and holds up no step with always", async () => {
+test("a run-on begins only when the heater has confirmed, and holds up no step with always", {
+  tags: "slow",
+}, async () => {
   const { site, boards, powers } = await started([...DRY, { ...on("fan", { heat: false }), always: true }]);
   boards.heater.disconnect();
   await site.pass(600);
@@ -139,7 +145,7 @@ test.each<[string, Partial<Automation>, boolean, boolean]>([
   ["gives way to a later decision", {}, true, true],
   ["is skipped with lateSeconds", { lateSeconds: 60 }, false, true],
   ["is skipped if it also starts something", { steps: [fan(false), heater(true)] }, false, true],
-])("a scheduled off that a crash has missed %s", async (_name, more, isSetLater, isOn) => {
+])("a scheduled off that a crash has missed %s", { tags: "slow" }, async (_name, more, isSetLater, isOn) => {
   const site = new AutomatedSite({
     automations: [
       { name: "on", at: ["01:02"], steps: [fan(true)] },

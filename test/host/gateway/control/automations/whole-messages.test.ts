@@ -5,7 +5,7 @@ import type { GatewayHost } from "../../../../../host/gateway/feature-api/featur
 import { readAgain } from "../../../../../host/gateway/services/forwarding/resend.ts";
 import { seededRandom } from "../../../../../host/simulation/machine/random.ts";
 import { AutomatedSite } from "../../../../support/automations/site.ts";
-import { seedsByTier } from "../../../../support/tier.ts";
+import { byTier, seedsByTier } from "../../../../support/tier.ts";
 
 /** The sensor always sends one number as two readings and as a state. */
 const TORN = "light != copy || light != code";
@@ -98,7 +98,7 @@ test.each(CASES)("seed $seed on $nodes nodes gives each payload one verdict", as
   expect(await replay("light == 159 && code == 159")).toMatchObject({ count: 2 });
 });
 
-test.each([0, 1] as const)(
+test.each(byTier<readonly (0 | 1)[]>({ short: [1], hunt: [0, 1] }))(
   "no rule sees half of a payload of QoS %i that enters at another node",
   async (qos) => {
     const automations = [automation("torn", { when: TORN }), automation("last", { when: "code == 12" })];

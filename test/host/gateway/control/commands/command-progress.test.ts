@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A command's progress as callers see it. */
 import { expect, test } from "vitest";
 import type { BridgeClient } from "../../../../../host/client/bridge-client.ts";

@@ -73,12 +73,16 @@ beforeEach(async () => {
 });
 afterEach(() => rig.close());
 
-test("different keys merge, removals too, and the same value twice is no conflict", async () => {
+test("different keys merge, removals too, and the same value twice is no conflict", {
+  tags: "slow",
+}, async () => {
   await fork({ fan: 2, lamp: null, mode: "eco" }, { pump: 3, mode: "eco" });
   expect(await agreed()).toEqual({ desired: { fan: 2, pump: 3, mode: "eco" } });
 });
 
-test("one key is a conflict on all nodes, a new disk and MQTT, until it is written again", async () => {
+test("one key is a conflict on all nodes, a new disk and MQTT, until it is written again", {
+  tags: "slow",
+}, async () => {
   await fork({ fan: 2, lamp: 2 }, { fan: 3, lamp: null });
   const fan = {
     key: "fan",
@@ -99,7 +103,7 @@ test("one key is a conflict on all nodes, a new disk and MQTT, until it is writt
   expect(await agreed()).toEqual({ desired: { fan: 3, pump: 1, lamp: 2 } });
 });
 
-test("keys that no longer fit are conflicts", async () => {
+test("keys that no longer fit are conflicts", { tags: "slow" }, async () => {
   const many = Object.fromEntries(Array.from({ length: 13 }, (_, index) => [`key${index}`, index]));
   one.unknownKeys = ["extra"];
   await fork({ extra: 2 }, many);
@@ -109,7 +113,7 @@ test("keys that no longer fit are conflicts", async () => {
   });
 });
 
-test("changes that do not wait for each other all count", async () => {
+test("changes that do not wait for each other all count", { tags: "slow" }, async () => {
   await rig.world.settle(
     Promise.all([{ fan: 2 }, { pump: 2 }].map((patch) => at("attic").setDesired("one", patch))),
   );
@@ -190,7 +194,9 @@ test("shadows that got one version on both sides of a cut: the device ends with 
   expect(at("barn").shadow("one").version).toBeGreaterThan(version);
 });
 
-test("a node with a new disk and a slow clock changes a key before it has its own last change: a conflict", async () => {
+test("a node with a new disk and a slow clock changes a key before it has its own last change: a conflict", {
+  tags: "slow",
+}, async () => {
   const { clock } = rig.world;
   await report();
   await rig.kill("attic", { isDiskLost: true });

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag release
 /** Units, windows, since() and values that do not apply, on a simulated gateway. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,6 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { joinLabels } from "../../../../../host/gateway/control/expressions/functions.ts";
 import { readYaml } from "../../../../../host/simulation/tools/firmware/yaml-entry.ts";
 import { runSiteScenario } from "../../../../../host/simulation/tools/scenarios/site-scenario.ts";
+import { IS_HUNT } from "../../../../support/tier.ts";
 
 /** Runs a scenario that must pass, and returns its warnings. */
 async function passes(site: string, devices: string, steps: string): Promise<readonly string[] | undefined> {
@@ -87,7 +89,7 @@ alerts: { rules: [{ name: r, state: warm, equals: true }] }`,
   );
 });
 
-test("a window of days is weighted by time, and survives a power cut", () =>
+test.runIf(IS_HUNT)("a window of days is weighted by time, and survives a power cut", () =>
   passes(
     `computed: [{ name: top, state: top, formula: 'movingMax(device("a").t, 2d)' }]`,
     "a: { metrics: { t: 30 }, states: { pump: true }, every: 20m }",
@@ -105,7 +107,8 @@ test("a window of days is weighted by time, and survives a power cut", () =>
     - expect: site.top == 30
     - delay: 10m
     - expect: site.top == 10`,
-  ));
+  ),
+);
 
 test("since() and online() start runs while the device is quiet", () =>
   passes(
@@ -310,16 +313,19 @@ test("a bare name that only the step's device has gets advice", async () => {
   expect(warnings?.join()).toContain("gateway: starts");
 });
 
-test("a window is full when it has what a sleeping device usually sends, but not after an outage", async () => {
-  const site = `alerts: { rules: [{ name: idle, device: solar, when: 'movingMax(power, "6h") < 100', forSeconds: 0 }] }`;
-  const device = "solar: { metrics: { power: 900 }, every: 30m }";
-  const away = (hours: number) => [
-    "offline: solar",
-    `delay: ${hours}h`,
-    "report: { solar: { power: 0 } }",
-    "online: solar",
-    "delay: 2h",
-  ];
-  await passes(site, device, listed("delay: 2h", ...away(22), "expect-alert: CONDITION"));
-  await passes(site, device, listed("delay: 24h", ...away(7), "expect-no-alert: CONDITION"));
-});
+test.runIf(IS_HUNT)(
+  "a window is full when it has what a sleeping device usually sends, but not after an outage",
+  async () => {
+    const site = `alerts: { rules: [{ name: idle, device: solar, when: 'movingMax(power, "6h") < 100', forSeconds: 0 }] }`;
+    const device = "solar: { metrics: { power: 900 }, every: 30m }";
+    const away = (hours: number) => [
+      "offline: solar",
+      `delay: ${hours}h`,
+      "report: { solar: { power: 0 } }",
+      "online: solar",
+      "delay: 2h",
+    ];
+    await passes(site, device, listed("delay: 2h", ...away(22), "expect-alert: CONDITION"));
+    await passes(site, device, listed("delay: 24h", ...away(7), "expect-no-alert: CONDITION"));
+  },
+);

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What people type in an expression or a setting gets its plain meaning, or a refusal with a remedy. */
 import { expect, test } from "vitest";
 import { loadConfig } from "../../../../../host/config/load.ts";

@@ -228,7 +228,7 @@ test("a stopped app raises no alert about its settings", async () => {
 test.each([
   ["somebody sets it", (board: Board) => board.set({ start: 130 })],
   ["it fits again", (board: Board) => board.run(having(250, "cm"))],
-])("a saved value that does not fit is an alert until %s", async (_, repair) => {
+])("a saved value that does not fit is an alert until %s", { tags: "slow" }, async (_, repair) => {
   const board = await versionedBoard(having(120, "cm", true));
   board.model.error(ERRORS.SAVED_VALUE_UNFIT.number, { component: "start" });
   await board.pass(MINUTE);

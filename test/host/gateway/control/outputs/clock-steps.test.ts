@@ -26,19 +26,23 @@ test("a run keeps its length when the clock is set back and forward again", asyn
 test.each([
   [8, false],
   [5, true],
-])("the alert about a step of %i min lists the output whose run it has shortened", async (minutes, isOn) => {
-  const { site, plug } = await restartDuringRun();
-  const alertsOf = (wanted: string) => site.gateway.alerts().filter(({ code }) => code === wanted);
-  site.stepClocks(minutes * MINUTE_MS);
-  await site.pass(100);
-  expect(plug.isOn).toBe(isOn);
-  expect(alertsOf("CLOCK_SET")).toMatchObject([
-    { effects: [expect.stringContaining('"power" of tasmota-plug')] },
-  ]);
-  // People get no second message when the first alert ends after an hour.
-  await site.pass(isOn ? 3900 : 1);
-  expect(alertsOf("OUTPUT_UNCERTAIN")).toMatchObject([{ isEffect: true }]);
-});
+])(
+  "the alert about a step of %i min lists the output whose run it has shortened",
+  { tags: "slow" },
+  async (minutes, isOn) => {
+    const { site, plug } = await restartDuringRun();
+    const alertsOf = (wanted: string) => site.gateway.alerts().filter(({ code }) => code === wanted);
+    site.stepClocks(minutes * MINUTE_MS);
+    await site.pass(100);
+    expect(plug.isOn).toBe(isOn);
+    expect(alertsOf("CLOCK_SET")).toMatchObject([
+      { effects: [expect.stringContaining('"power" of tasmota-plug')] },
+    ]);
+    // People get no second message when the first alert ends after an hour.
+    await site.pass(isOn ? 3900 : 1);
+    expect(alertsOf("OUTPUT_UNCERTAIN")).toMatchObject([{ isEffect: true }]);
+  },
+);
 
 test("the alert about a run that a start without the time has cut short lists the output", async () => {
   const { site, plug, wet } = await rig(whenWet(ON, { waitSeconds: 600 }, { ...OFF, always: true }));
@@ -69,6 +73,7 @@ test("a step forwards does not shorten an override to off", async () => {
 
 test.each([0, 3600])(
   "a state from %i s after the start looks no newer when the clock is set back",
+  { tags: "slow" },
   async (seconds) => {
     const { site, plug, wet, heat } = await rig();
     await site.pass(seconds);

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What may happen in the turns between the slices of a checkpoint. */
 import { expect, test } from "vitest";
 import type { Positioned } from "../../../../../host/gateway/data/state/apply-message.ts";

@@ -91,7 +91,9 @@ describe("reading", () => {
     expect(stored("r10").length).toBeGreaterThan(2);
   });
 
-  test("five dead units cost a live one no poll, and each comes back by itself", async () => {
+  test("five dead units cost a live one no poll, and each comes back by itself", {
+    tags: "slow",
+  }, async () => {
     const { world, bus, gateway, stored, alerts } = await opened(
       section([at(10), at(20)], { units: [1, 2, 3, 4, 5, 6] }),
       (bus) => {
@@ -167,7 +169,9 @@ describe("reading", () => {
 });
 
 describe("writing", () => {
-  test("a desired value that the device does not keep is written once in ten minutes", async () => {
+  test("a desired value that the device does not keep is written once in ten minutes", {
+    tags: "slow",
+  }, async () => {
     const { world, bus, gateway } = await opened(section(SETTING, { everyMs: 30_000 }));
     bus.keepsWrites = false;
     await world.settle(gateway.setDesired("unit-1", { r20: 7 }));
@@ -248,7 +252,7 @@ describe("in a site", () => {
     return { rig, bus, pollersWithin };
   }
 
-  test("only the owner polls a TCP device, and another node takes over", async () => {
+  test("only the owner polls a TCP device, and another node takes over", { tags: "slow" }, async () => {
     const { rig, bus, pollersWithin } = await site(() => section(SETTING, { kind: "tcp" }));
     for (const owner of ["attic", "barn", "attic"]) {
       await rig.world.settle(rig.table.give(["unit-1"], owner));
@@ -288,7 +292,9 @@ describe("in a site", () => {
     },
   );
 
-  test("a TCP device that its owner does not have in its configuration raises an alert", async () => {
+  test("a TCP device that its owner does not have in its configuration raises an alert", {
+    tags: "slow",
+  }, async () => {
     const { rig } = await site((node) =>
       section(SETTING, { kind: "tcp", units: node === "attic" ? [1, 2] : [2] }),
     );

@@ -20,7 +20,9 @@ async function damagedDuringOutage(
   return { alerts: site.alerts(), problems: site.ledger.problemsOf(site.forwardedReadings) };
 }
 
-test("a forwarder whose log is damaged leaves the role to a node with an intact copy", async () => {
+test("a forwarder whose log is damaged leaves the role to a node with an intact copy", {
+  tags: "slow",
+}, async () => {
   const { alerts, problems } = await damagedDuringOutage(2, ({ forwarder }) => [forwarder as SimulatedNode]);
   expect(problems).toEqual([]);
   expect(alerts).toMatch(/LOG_DAMAGED/);
@@ -65,7 +67,9 @@ test("during an outage, an alert warns of the retention, and another reports wha
   expect(site.ledger.problemsOf(site.forwardedReadings), site.alerts()).toHaveLength(Number(reported));
 });
 
-test("an alert reports what a node's retention has deleted while it was cut off from the forwarder", async () => {
+test("an alert reports what a node's retention has deleted while it was cut off from the forwarder", {
+  tags: "slow",
+}, async () => {
   const site = await withSmallLogs(2);
   const other = site.nodes.find((node) => node !== site.forwarder) as SimulatedNode;
   await site.serveAt(other);
@@ -80,7 +84,9 @@ test("an alert reports what a node's retention has deleted while it was cut off 
   expect(site.alerts()).toContain(`Messages of node ${other.name} were deleted by retention`);
 });
 
-test("damage in a node's log does not keep its later records from the other nodes", async () => {
+test("damage in a node's log does not keep its later records from the other nodes", {
+  tags: "slow",
+}, async () => {
   const site = await new Installation(1, 2).open();
   const node = site.node(0);
   site.cutOff(node);

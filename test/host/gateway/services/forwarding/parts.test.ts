@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The uplink's parts that decide without a connection. */
 import assert from "node:assert/strict";
 import * as fc from "fast-check";

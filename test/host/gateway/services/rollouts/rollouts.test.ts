@@ -97,7 +97,9 @@ test("a lower version needs force, also when it was built later", async () => {
   expect(fleet.versions).toEqual(["0.9.1"]);
 });
 
-test("a good rollout is reverted on boards that have since tried a bad release", async () => {
+test("a good rollout is reverted on boards that have since tried a bad release", {
+  tags: "slow",
+}, async () => {
   const fleet = await RolloutFleet.of(2);
   await fleet.start();
   await fleet.until("done");
@@ -140,7 +142,7 @@ test("a canary that holds it off pauses the rollout; a later device is left out 
   expect(fleet.versions).toEqual([NEW, OLD]);
 });
 
-test("it comes to the same end wherever the gateway's power fails", async () => {
+test("it comes to the same end wherever the gateway's power fails", { tags: "slow" }, async () => {
   for (const seed of seedsByTier({ short: 2, hunt: 40 })) {
     const fleet = await RolloutFleet.of(2, seed);
     const isFaulty = seed % 2 === 0;

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Exactly which doubts a rule raises: each has its key, its words, and whether it is sure. */
 import { expect, test } from "vitest";
 import { loadConfig } from "../../../../../host/config/load.ts";
