@@ -44,7 +44,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       initContainers:
         - name: first-user
-          image: registry.example.com/tardigrade:0.7.0
+          image: registry.example.com/tardigrade:0.8.0
           command:
             - sh
             - -c
@@ -63,7 +63,7 @@ spec:
             - { name: secret, mountPath: /secret }
       containers:
         - name: gateway
-          image: registry.example.com/tardigrade:0.7.0
+          image: registry.example.com/tardigrade:0.8.0
           securityContext: *confined
           # The variables that keys such as passwordEnv name.
           envFrom: [{ secretRef: { name: tardigrade-env, optional: true } }]
