@@ -384,6 +384,7 @@ test("a list follows a change of tags at once, and is cut by tag and cursor", as
     );
     return [...devices.map(({ id }: { id: string }) => id), next];
   };
+  await site.gateway.note("leaver-1", { removeTags: ["own"] });
   expect(await list(site.tokens.own)).toEqual(["new-1", "own-1", "own-2", undefined]);
   expect(await list(site.tokens.own, "?tag=globex")).toEqual([undefined]);
   expect(await list(site.tokens.admin, "?tag=own&after=new-1&limit=1")).toEqual(["own-1", "own-1"]);

@@ -44,6 +44,8 @@ export function judgeOfDayOffline(
     await unit.cutLink();
     await clock.advance(outageMs);
     await unit.restoreLink();
+    // The outage's last reading may still wait for its batch.
+    await clock.advance(periodMs);
     const timesMs = gateway.readings(metric).map(({ timeMs }) => timeMs);
     expect(timesMs[0]).toBeLessThan(cutMs);
     expect(timesMs.at(-1)).toBeGreaterThan(cutMs + outageMs - periodMs);
