@@ -76,17 +76,26 @@ async function play(name: App, on: "virtual" | "pico", cut?: { write: number; wh
     await rig.run(200);
     if (life.end === "power cut") await target.powerCut();
   }
-  const bytes = rig.accepted.map((message) => Buffer.from(encodeMessage(message)).toString("hex"));
+  const messages = rig.accepted.map(withCoarseStateTime);
+  const bytes = messages.map((message) => Buffer.from(encodeMessage(message)).toString("hex"));
   const answers = rig.of("commandResult");
   return {
     writes,
-    said: { messages: rig.accepted, bytes, answers, looks },
+    said: { messages, bytes, answers, looks },
     metrics: rig.hello?.metrics ?? [],
   };
 }
 
+/** The time of a state's change includes the system's own work, for which only the Pico needs milliseconds. */
+function withCoarseStateTime(message: Sequenced): Sequenced {
+  if (message.kind !== "telemetry" || message.state === undefined) return message;
+  return { ...message, uptimeUs: Math.round(message.uptimeUs / 100_000) * 100_000 };
+}
+
 function lineOf(message: Sequenced, metrics: readonly { name: string }[]): string {
   const head = `boot ${message.boot}, ${message.uptimeUs / 1e6} s:`;
+  if (message.kind === "telemetry" && message.state !== undefined)
+    return `${head} ${message.state} becomes ${message.stateValue}`;
   if (message.kind === "telemetry")
     return `${head} ${message.readings.map(({ metric, value }) => `${metrics[metric]?.name} ${Number(value.toFixed(3))}`).join(", ")}`;
   if (message.kind !== "error") return `${head} ${message.kind === "event" ? message.name : message.kind}`;
