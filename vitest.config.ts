@@ -47,9 +47,9 @@ export default defineConfig({
       ...(NODE_V8_COVERAGE === undefined ? [] : ["test/support/flush-coverage.ts"]),
     ],
     reporters: ["default", "./test/support/run-summary.ts"],
-    // Many files wait for processes and clocks, but each further worker must warm up the compilers for itself.
+    // Each further worker must warm up the compilers for itself, which pays only if files wait for other programs.
     // The long forms are sized for a core each, as the hunt gives them.
-    maxWorkers: availableParallelism() + (IS_RELEASE ? 0 : 1),
+    maxWorkers: availableParallelism() + Number(!IS_RELEASE && files.some(({ needs }) => needs.length > 0)),
     ...(IS_RELEASE && { maxConcurrency: 2 }),
     sequence: { sequencer: LongFirst },
     testTimeout: TIMEOUT_MS,
