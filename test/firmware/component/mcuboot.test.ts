@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 // @module-tag release
 // @needs arm-gcc qemu-arm
 /** What a C product decides by itself about its crashes and its firmware, under a stand-in for MCUboot. */

@@ -53,7 +53,7 @@ const linesOf = (comment: string): number[] =>
   SOURCE.split("\n").flatMap((line, at) => (line.endsWith(`// ${comment}`) ? at + 1 : []));
 const place = (comment: string): string => `cases.ts:${linesOf(comment)[0]}`;
 
-// pico.test.ts and random-lines.test.ts have the short cases of machine code.
+// random-lines.test.ts has the short case of machine code.
 test.each(BOARDS_BY_TIER)("on the board %s", { timeout: 300_000 }, async (board) => {
   using cases = new CrashingCases(SOURCE, 7);
   const [tank, pump, hang, overflow, even, odd, timedOut] = await cases.onBoard(

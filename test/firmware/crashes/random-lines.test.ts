@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** The record of a random program's crash has the line that Node names, and no caller that Node's stack lacks. */
 import { expect, test } from "vitest";
 import { byTier, seedsByTier } from "../../support/tier.ts";
