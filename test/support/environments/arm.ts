@@ -8,7 +8,7 @@ import type { Environment } from "./environment.ts";
 import { HOME_NAME, installPackage } from "./package.ts";
 
 export async function installArm(scratch: string): Promise<Environment> {
-  needDebianPackages(["qemu-user", "libstdc++6-arm64-cross"]);
+  needDebianPackages(["qemu-user", "libstdc++6-arm64-cross", "libatomic1-arm64-cross"]);
   const { devDependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   // Without --force, npm refuses a package for another processor.
   const modules = await install(
