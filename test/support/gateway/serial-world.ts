@@ -51,9 +51,9 @@ export class SerialWorld extends GatewayWorld {
   }
 
   /** A warm reset: messages survive it, and the batch that the app had begun becomes one more. */
-  resetBoard(): void {
+  resetBoard(reason: "watchdog" | "software" = "watchdog"): void {
     this.#closedBefore += this.board.figures().readingsProduced;
-    this.board.reset("watchdog");
+    this.board.reset(reason);
   }
   #closedBefore = 0;
 

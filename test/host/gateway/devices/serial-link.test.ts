@@ -166,8 +166,8 @@ describe("a device at a serial port", () => {
 });
 
 describe("any life of line, board and gateway", () => {
-  const lives = seedsByTier({ short: 12, hunt: 200 });
-  // This board has no backlog in flash, and its RAM holds 41 of these messages. One step adds up to two.
+  const lives = seedsByTier({ short: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 84_314_728, 84_314_731], hunt: 200 });
+  // This board's RAM holds 41 of these messages. One step adds up to two.
   const NEARLY_FULL = 39;
   test.each(lives)("seed %i loses and repeats nothing", async (seed) => {
     const world = await connected(seed);
@@ -197,6 +197,12 @@ describe("any life of line, board and gateway", () => {
     world.line.mute = false;
     world.line.plug();
     world.disk.capacityBytes = Number.POSITIVE_INFINITY;
+    await world.drain();
+    // After six crashes in a row, a board leaves its backlog closed until its next boot.
+    if (world.board.figures().appStopped !== 0) {
+      world.resetBoard("software");
+      await world.clock.advance(10_000);
+    }
     await expectWhole(world);
   });
 });
