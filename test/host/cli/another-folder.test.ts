@@ -12,7 +12,6 @@ import { freePorts } from "../../../host/io/free-ports.ts";
 import { readLocalToken } from "../../../host/server/data/local-token.ts";
 import { runInProcess, scratchFolder } from "../../support/command-line.ts";
 import { ended, MAIN, run, running } from "../../support/processes.ts";
-import { IS_HUNT } from "../../support/tier.ts";
 
 const root = realpathSync(scratchFolder());
 const [site, elsewhere, files] = ["site", "elsewhere", "files"].map((name) => join(root, name)) as [
@@ -147,44 +146,40 @@ test("commands that change log-ins, keys and settings do so in the gateway's fol
   expect(readFileSync(join(files, "acl"), "utf8")).toContain("plug/#");
 });
 
-test.runIf(IS_HUNT)(
-  "a gateway runs on that folder, takes an edit, and is backed up from it",
-  {
-    timeout: 120_000,
-  },
-  async () => {
-    const gateway = await running(argsOf("gateway run --announce"), /"ready"/, elsewhere);
-    try {
-      const path = join(site, "tardigrade.yaml");
-      writeFileSync(path, `${readFileSync(path, "utf8")}variables: [{ name: holiday, initial: false }]\n`);
-      const release = gunzipSync(readFileSync("test/firmware/released/release-0.5.0.wasm.gz"));
-      writeFileSync(join(files, "release.wasm"), release);
-      await check([
-        ["provision ../files/release.wasm --board pico --id a --dry-run", "a has a device password already"],
-        ["config apply", "the gateway applied it"],
-        ["config diff --exit-code", "The gateway has what"],
-        ["doctor", data],
-        ["backup ../files/backup.tar.gz", "backup.tar.gz"],
-      ]);
-    } finally {
-      gateway.kill();
-      await ended(gateway);
-    }
-    expect(existsSync(join(data, "log"))).toBe(true);
+test("a gateway runs on that folder, takes an edit, and is backed up from it", {
+  timeout: 120_000,
+}, async () => {
+  const gateway = await running(argsOf("gateway run --announce"), /"ready"/, elsewhere);
+  try {
+    const path = join(site, "tardigrade.yaml");
+    writeFileSync(path, `${readFileSync(path, "utf8")}variables: [{ name: holiday, initial: false }]\n`);
+    const release = gunzipSync(readFileSync("test/firmware/released/release-0.5.0.wasm.gz"));
+    writeFileSync(join(files, "release.wasm"), release);
     await check([
-      ["export ../files/all.csv", "Wrote 0 rows"],
-      ["repair", /log +whole +[1-9]/],
-      ["what-if disk", "Simulating"],
-      ["restore ../files/backup.tar.gz", data],
+      ["provision ../files/release.wasm --board pico --id a --dry-run", "a has a device password already"],
+      ["config apply", "the gateway applied it"],
+      ["config diff --exit-code", "The gateway has what"],
+      ["doctor", data],
+      ["backup ../files/backup.tar.gz", "backup.tar.gz"],
     ]);
-    for (const [line, expected] of [
-      ["cluster join a", /invitation/],
-      ["cluster witness", "does not belong to a witness"],
-      ["proxy", "tardigrade.yaml"],
-    ] as const)
-      expect.soft(await errorOfProcess(line), line).toMatch(expected);
-  },
-);
+  } finally {
+    gateway.kill();
+    await ended(gateway);
+  }
+  expect(existsSync(join(data, "log"))).toBe(true);
+  await check([
+    ["export ../files/all.csv", "Wrote 0 rows"],
+    ["repair", /log +whole +[1-9]/],
+    ["what-if disk", "Simulating"],
+    ["restore ../files/backup.tar.gz", data],
+  ]);
+  for (const [line, expected] of [
+    ["cluster join a", /invitation/],
+    ["cluster witness", "does not belong to a witness"],
+    ["proxy", "tardigrade.yaml"],
+  ] as const)
+    expect.soft(await errorOfProcess(line), line).toMatch(expected);
+});
 
 test("a fleet server's commands open the database beside its file", async () => {
   writeFileSync(join(site, "fleet.yaml"), `mqtt: { url: "mqtt://127.0.0.1:${mqttPort}" }`);
