@@ -323,6 +323,8 @@ test.runIf(IS_HUNT)("a downloaded backup restores all of it, and a viewer can on
   await follow("Setup");
   await press("Log out");
   await logIn("vic");
+  // A log-out forgets the address.
+  await page.evaluate('location.hash = "#/setup"');
   await sees("This needs the role admin");
   await follow("Dashboards");
   await sees("2,300 W");
