@@ -9,6 +9,7 @@ import { hash } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { DISK_FAILURES, ignoring } from "../../../protocols/dropped-errors.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { type AccessFile, customerTagsOf, type DeviceCredential } from "../../access/access-file.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { replacePrivateFile } from "../../io/durable-files.ts";
@@ -21,7 +22,7 @@ const MOST = { tags: 10_000, passwords: 200_000, backups: 32 };
 const UNWRITABLE = [...DISK_FAILURES, "EACCES", "EPERM", "EROFS", "ENOSPC"];
 
 interface Former {
-  /** The tags to which log-ins were limited. */
+  /** The tags to which log-ins are or were limited. */
   readonly tags: readonly string[];
   readonly passwords: readonly string[];
   /** The files that `tardi backup` has written. */
@@ -30,7 +31,8 @@ interface Former {
 
 /** Call it after a change of the access file. It never rejects, because a revocation counts in any case. */
 export async function noteFormerAccess(data: string, before: AccessFile, after: AccessFile): Promise<void> {
-  const tags = [...new Set(customerTagsOf(before)).difference(new Set(customerTagsOf(after)))];
+  // A tag is noted when it is granted too, so it is still known if this write fails at its revocation.
+  const tags = [...new Set(customerTagsOf(before)).symmetricDifference(new Set(customerTagsOf(after)))];
   const kept = new Set(after.devices.map((device) => device.hash));
   const withdrawn = before.devices.filter((device) => !kept.has(device.hash)).map(digestOf);
   if (tags.length + withdrawn.length === 0) return;
@@ -44,9 +46,10 @@ export async function noteFormerAccess(data: string, before: AccessFile, after: 
 
 /** From now on, each withdrawn password is also noted beside this file. */
 export async function noteBackup(data: string, file: string): Promise<void> {
-  await add(data, { backups: [resolve(file)] }).catch(ignoring(UNWRITABLE));
+  await add(data, { backups: [resolve(file)] }).catch(ignoring(UNWRITABLE, "FILE_UNREADABLE"));
 }
 
+/** Throws FILE_UNREADABLE if they are unknown, so that no device opens to its next customer unasked. */
 export function formerTags(data: string): readonly string[] {
   return read(join(data, FILE)).tags;
 }
@@ -55,7 +58,7 @@ export function formerTags(data: string): readonly string[] {
 export function findWithdrawn(backup: string, data: string): (device: DeviceCredential) => boolean {
   const parent = dirname(resolve(data));
   const paths = [backup + BESIDE_BACKUP, ...namesIn(parent).map((name) => join(parent, name, FILE))];
-  const digests = new Set(paths.flatMap((path) => read(path).passwords));
+  const digests = new Set(paths.flatMap(passwordsIn));
   return (device) => digests.has(digestOf(device));
 }
 
@@ -74,13 +77,26 @@ function add(data: string, more: Partial<Former>): Promise<Former> {
   });
 }
 
-/** A file that is missing, damaged or another account's counts as empty. */
 function read(path: string): Former {
+  const text = readText(path) ?? "{}";
   try {
-    const { tags = [], passwords = [], backups = [] }: Partial<Former> = JSON.parse(readText(path) ?? "{}");
+    const { tags = [], passwords = [], backups = [] }: Partial<Former> = JSON.parse(text);
     return { tags: tags.map(String), passwords: passwords.map(String), backups: backups.map(String) };
+  } catch (cause) {
+    throw new TardigradeError(
+      "FILE_UNREADABLE",
+      `${path} is damaged, so the former customers are unknown. Take it from a backup, or delete it to forget them.`,
+      { cause },
+    );
+  }
+}
+
+/** A file that is damaged or another account's names none. The restore's alert covers what no list has. */
+function passwordsIn(path: string): readonly string[] {
+  try {
+    return read(path).passwords;
   } catch {
-    return { tags: [], passwords: [], backups: [] };
+    return [];
   }
 }
 

@@ -1,4 +1,6 @@
 /** A device's next customer, and a wall screen, get no more than what is theirs. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import type { Limits } from "../../../host/access/accounts.ts";
 import { tardi } from "../../support/command-line.ts";
@@ -88,6 +90,16 @@ test("that holds if the former log-in is revoked first, and the next one is made
   await change("own-2", { addTags: ["initech"], isConfirmed: true });
   expect(await devicesOf(next)).toEqual(["own-2"]);
   await until("its retained messages", () => heard.some(({ topic }) => topic === "apps/own-2/note"));
+});
+
+test("no tag changes while the list of former customers is damaged", async () => {
+  const path = join(site.data, "former-access.json");
+  const whole = readFileSync(path);
+  onTestFinished(() => writeFileSync(path, whole));
+  writeFileSync(path, "{ tags");
+  expect((await change("own-1", { addTags: ["globex"] })).error?.message).toContain(
+    "former customers are unknown",
+  );
 });
 
 test("a program's change of tags takes the device from one customer, but does not open it to the next", async () => {

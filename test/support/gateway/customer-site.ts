@@ -149,6 +149,7 @@ export async function openCustomerSite() {
   await alerted("own-2", "low-water");
   await alerted("own-1", "behind");
   return {
+    data,
     gateway,
     accounts,
     tokens,
