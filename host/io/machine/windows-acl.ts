@@ -11,14 +11,18 @@ const WAIT_MS = 120_000;
 
 /**
  * Leaves a file or a folder to this account, the system and the administrators. It removes only inherited rights, so
- * an account that was given access on purpose keeps it. Returns false if that fails, as it may on FAT or a share.
+ * an account that was given access on purpose keeps it. It warns if that fails, as it may on FAT or a share.
  */
-export function restrictOnWindows(path: string): boolean {
-  if (process.platform !== "win32") return true;
+export function restrictOnWindows(
+  path: string,
+  warn: (text: string) => void = (text) => process.emitWarning(text),
+): void {
+  if (process.platform !== "win32") return;
   const id = /S-1-\d+(?:-\d+)+(?="\s*$)/.exec(run("whoami.exe", ["/user", "/fo", "csv", "/nh"]) ?? "")?.[0];
   const rights = statSync(path).isDirectory() ? "(OI)(CI)F" : "F";
   const grants = [id ? `*${id}` : userInfo().username, ...ALWAYS_ALLOWED].map((who) => `${who}:${rights}`);
-  return run("icacls.exe", [resolve(path), "/inheritance:r", "/grant:r", ...grants]) !== undefined;
+  if (run("icacls.exe", [resolve(path), "/inheritance:r", "/grant:r", ...grants]) === undefined)
+    warn(`icacls has failed, so other accounts may read ${resolve(path)}. Use a local NTFS disk.`);
 }
 
 /** Returns the program's output, or undefined if it fails. The search path may have Git's whoami. */

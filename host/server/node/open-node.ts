@@ -208,8 +208,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
 async function takeDataFolder(data: string, { machine, logger, closers }: NodeBase): Promise<void> {
   await mkdir(data, { recursive: true });
   keepPrivate(data);
-  if (!restrictOnWindows(data))
-    logger.warn("icacls has failed, so other accounts may read the data folder", { data });
+  restrictOnWindows(data, (text) => logger.warn(text));
   if (await useStartReserve(data))
     logger.warn("the disk is full, so this start has used a part of its reserve");
   logPlatform(data, logger);

@@ -130,4 +130,9 @@ test("a key and a data folder are left to the account, the system and the admini
   const call = (path: string, rights: string): string =>
     `${at(path)} /inheritance:r /grant:r *S-1-5-21-7-1001:${rights} *S-1-5-18:${rights} *S-1-5-32-544:${rights}\n`;
   expect(readFileSync(at("calls"), "utf8")).toBe(call("signing.key", "F") + call("restored", "(OI)(CI)F"));
+
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  writeFileSync(at("System32/icacls.exe"), "#!/bin/sh\nexit 5\n");
+  writeNamedFile(at("open.key"), "secret", { isSecret: true });
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(`may read ${at("open.key")}`));
 });
