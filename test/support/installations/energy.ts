@@ -70,7 +70,7 @@ async function waterMeter(site: Site) {
   });
   life.every(MINUTE, () => {
     amounts.add(WATER.litresAnHour / 60);
-    // The board counts whole pulses, and reports four times an hour.
+    // The board counts whole pulses, and reports at least four times an hour.
     if (board.hasPower && Math.floor(life.nowMs / MINUTE) % 60 === 30) amounts.read();
   });
   return { board, amounts };

@@ -8,13 +8,19 @@ const meter = new PulseMeter(15);
 const water = metric("water", "L");
 
 let litres = 0;
+let minutes = 0;
 
+/** Reports each minute while water flows, because a restart forgets the count, and otherwise every 15 minutes. */
 function report() {
-  litres += meter.take() * LITRES_A_PULSE;
+  const pulses = meter.take();
+  litres += pulses * LITRES_A_PULSE;
+  const isDue = minutes % 15 === 0;
+  minutes += 1;
+  if (pulses === 0 && !isDue) return;
   water.record(litres);
 }
 
 export function setup() {
-  every(15 * 60_000, report);
+  every(60_000, report);
   report();
 }
