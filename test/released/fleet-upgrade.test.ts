@@ -2,19 +2,19 @@
 // @module-tag release
 // @needs git mosquitto postgresql
 /** A site and a fleet server of a release are upgraded in either order, each with a backlog. */
-import { afterAll, beforeAll, describe, test } from "vitest";
+import { join } from "node:path";
+import { beforeAll, describe, test } from "vitest";
 import { openRealChain } from "../support/lives/real-chain.ts";
 import { drawVariants } from "../support/tier.ts";
-import { quickProgramOf, removePrograms } from "./programs.ts";
-import { RELEASED_COMMITS, releasedSince } from "./versions.ts";
+import { builtRelease } from "./built-release.ts";
+import { releasedSince } from "./versions.ts";
 
 const TIMEOUT_MS = 600_000;
-afterAll(removePrograms);
 
 describe.each(drawVariants(releasedSince("0.7.0")))("version %s", (version) => {
   let released = "";
-  beforeAll(async () => {
-    released = await quickProgramOf(RELEASED_COMMITS[version]);
+  beforeAll(() => {
+    released = join(builtRelease(version, console.log), "dist/cli.js");
   }, TIMEOUT_MS);
 
   test.each([

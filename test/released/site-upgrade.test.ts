@@ -11,7 +11,7 @@ import { afterAll, expect, test } from "vitest";
 import { expectCleanRun } from "../chaos/expect-clean-run.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { drawVariants } from "../support/tier.ts";
-import { lacks, programOf, quickProgramOf, removePrograms } from "./programs.ts";
+import { programOf, removePrograms } from "./programs.ts";
 import { RELEASED_COMMITS, releasedSince } from "./versions.ts";
 
 const OPTIONS = { timeout: 600_000 };
@@ -25,11 +25,9 @@ async function upgrade(from: string, how: readonly string[]): Promise<unknown> {
   return JSON.parse(stdout.trim().split("\n").at(-1) ?? "");
 }
 
-test("a small site of the last release is upgraded node by node", OPTIONS, async ({ skip }) => {
+test("a small site of the last release is upgraded node by node", OPTIONS, async () => {
   const commit = Object.values(RELEASED_COMMITS).at(-1) ?? "";
-  const reason = await lacks(commit);
-  skip(reason !== undefined, reason);
-  await expectCleanRun("upgrade-short", "--from", await quickProgramOf(commit));
+  await expectCleanRun("upgrade-short", "--from", await programOf(commit));
 });
 
 const WHOLE = { what: "in the end", lost: 0, forwardedTwice: 0 };
