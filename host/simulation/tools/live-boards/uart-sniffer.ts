@@ -5,16 +5,18 @@
  */
 import { FrameReader } from "../../../../protocols/frame.ts";
 import { decodeMessage } from "../../../../protocols/message.ts";
-import type { DurableAck, Message, Welcome } from "../../../../protocols/messages.generated.ts";
+import type { DurableAck, Message } from "../../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
+
+type Position = Pick<DurableAck, "boot" | "seq">;
 
 export class UartSniffer {
   readonly #up = new FrameReader();
   readonly #down = new FrameReader();
   /** Sequence numbers seen, by boot; a resend counts once. */
   readonly #seen = new Map<number, Set<number>>();
-  #highest = { boot: 0, seq: 0 };
-  #acknowledged = { boot: 0, seq: 0 };
+  #highest: Position = { boot: 0, seq: 0 };
+  #acknowledged: Position = { boot: 0, seq: 0 };
   #produced = 0;
   #dropped = 0;
   #open = false;
@@ -52,12 +54,17 @@ export class UartSniffer {
       if (!decoded?.ok) return;
       const { message } = decoded;
       if (message.kind === "welcome") this.#open = message.code === 0;
-      if (message.kind === "durableAck" || message.kind === "welcome") this.#acknowledge(message);
+      if (message.kind === "durableAck" || message.kind === "welcome")
+        this.#acknowledged = laterOf(this.#acknowledged, message);
     });
   }
 
   #said(message: Message): void {
     if (message.kind === "hello") this.#open = false;
+    if (message.kind === "backlog" && message.message) {
+      const kept = decodeMessage(message.message);
+      if (kept.ok) this.#said(kept.message);
+    }
     if (!("seq" in message && "uptimeUs" in message)) return;
     const known = this.#seen.get(message.boot) ?? new Set<number>();
     this.#seen.set(message.boot, known);
@@ -68,8 +75,7 @@ export class UartSniffer {
       return;
     }
     known.add(message.seq);
-    const { boot, seq } = message;
-    if (boot > this.#highest.boot || seq > this.#highest.seq) this.#highest = { boot, seq };
+    this.#highest = laterOf(this.#highest, message);
     if (message.kind === "telemetry") this.#produced += message.readings.length;
     if (message.kind === "drop") {
       known.add(-message.seq);
@@ -78,9 +84,8 @@ export class UartSniffer {
     }
     if (message.kind === "error" && message.code === ERRORS.APP_TRAP.number) this.#traps += 1;
   }
+}
 
-  #acknowledge({ boot, seq }: Welcome | DurableAck): void {
-    const known = this.#acknowledged;
-    if (boot > known.boot || (boot === known.boot && seq > known.seq)) this.#acknowledged = { boot, seq };
-  }
+function laterOf(a: Position, b: Position): Position {
+  return b.boot > a.boot || (b.boot === a.boot && b.seq > a.seq) ? b : a;
 }

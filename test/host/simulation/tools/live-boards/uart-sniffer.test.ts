@@ -10,14 +10,14 @@ import { ERRORS } from "../../../../../protocols/table.ts";
 
 const frame = (message: Message) =>
   encodeFrame({ type: "data", session: 1, number: 1, payload: encodeMessage(message) });
-const readings = (seq: number, boot = 1) =>
-  frame({
-    kind: "telemetry",
-    boot,
-    seq,
-    uptimeUs: 0,
-    readings: Array(2).fill({ metric: 0, offsetUs: 0, value: 1 }),
-  });
+const telemetry = (seq: number, boot = 1): Message => ({
+  kind: "telemetry",
+  boot,
+  seq,
+  uptimeUs: 0,
+  readings: Array(2).fill({ metric: 0, offsetUs: 0, value: 1 }),
+});
+const readings = (seq: number, boot = 1) => frame(telemetry(seq, boot));
 const drop = (seq: number) => frame({ kind: "drop", boot: 1, from: seq, seq, uptimeUs: 0, readings: 2 });
 const error = (seq: number, code: number) =>
   frame({ kind: "error", boot: 1, seq, uptimeUs: 0, code, severity: 1, component: "app", count: 1 });
@@ -40,6 +40,15 @@ test("a reading counts once as produced, and once as dropped, however often it i
   ])
     sniffer.up(bytes);
   expect(sniffer).toMatchObject({ produced: 6, dropped: 4, traps: 1, held: 5, isOpen: false });
+});
+
+test("a reading from the backlog counts too, and an earlier boot's number holds nothing", () => {
+  const sniffer = new UartSniffer();
+  const kept = (seq: number) =>
+    frame({ kind: "backlog", session: 1, index: seq, message: encodeMessage(telemetry(seq)) });
+  for (const bytes of [readings(7), readings(1, 2), kept(7), kept(8)]) sniffer.up(bytes);
+  sniffer.down(ack(1, 2));
+  expect(sniffer).toMatchObject({ produced: 6, held: 0 });
 });
 
 test("messages are held until they are acknowledged, in their own boot", () => {
