@@ -1,5 +1,5 @@
 // @module-tag long
-/** Each order of events that has failed for a reason of its own. every.test.ts plays the others. */
+/** Each order of events that has failed for a reason of its own. The folder every/ plays the others. */
 import { test } from "vitest";
 import { expectOrdersToPass } from "../../../../support/orders/expect-orders.ts";
 import { storyOf } from "../../../../support/orders/orders.ts";
