@@ -1,7 +1,12 @@
 /** A plan leaves out the devices on which an update would lose a value, or could bend a temperature. */
 import { expect, test } from "vitest";
+import type { DeviceRow, Reported } from "../../../../../host/gateway/data/state/device-row.ts";
+import type { GatewayHost } from "../../../../../host/gateway/feature-api/feature.ts";
+import { unitsOf } from "../../../../../host/gateway/services/rollouts/site-units.ts";
+import type { DeviceSummary } from "../../../../../host/model/service/devices.ts";
 import type { SavedDeclaration } from "../../../../../protocols/release-needs.ts";
-import { linesOf, releaseOf, set } from "../../../../support/updates/plans.ts";
+import { standIn } from "../../../../support/stand-in.ts";
+import { linesOf, releaseOf, set, UNIT } from "../../../../support/updates/plans.ts";
 
 test("a column that is dropped leaves the device out, unless the list is empty or the request is forced", () => {
   const list = (...names: string[]): SavedDeclaration => ({
@@ -27,6 +32,23 @@ test("a state that the app may never have saved leaves no device out", () => {
   const state = { name: "start", kind: "state", isReadOnly: false } as const;
   expect(linesOf({ ...unit, states: [state] }, {})).toMatch(/^left-out: `start` has a value/);
   expect(linesOf({ ...unit, states: [{ ...state, isPlainState: true }] }, {})).toMatch(/^change/);
+});
+
+test("a variable of the gateway is no value that an update could lose", () => {
+  const states = [{ name: "start", kind: "state", isReadOnly: false }] as const;
+  const device = standIn<DeviceSummary>({
+    ...UNIT,
+    reported: { start: 250 },
+    states,
+    checksSavedValues: true,
+  });
+  const linesWith = (reported: Partial<Reported>): string => {
+    const row = standIn<DeviceRow>({ reported: standIn<Reported>({ entries: { start: 250 }, ...reported }) });
+    const [unit = {}] = unitsOf(standIn<GatewayHost>({ row: () => row }), [device], releaseOf(5, {}));
+    return linesOf(unit, {});
+  };
+  expect(linesWith({})).toMatch(/^left-out: `start` has a value/);
+  expect(linesWith({ variables: states })).toBe("");
 });
 
 const F = "[degF]";
