@@ -55,7 +55,8 @@ export function ignoring(
   return (error) => {
     const { name, code: given, message = error, stack = "" } = Object(error);
     const code = typeof given === "string" ? given : name;
-    if (expected.flat().includes(code)) return;
+    // A process that a simulation has killed says nothing more, like a real one.
+    if (code === "SimulatedCrash" || expected.flat().includes(code)) return;
     const text = `work in the background has failed with ${code}: ${message}`;
     if (reported.has(text)) return;
     if (reported.size >= REPORTS_MAX) reported.clear();

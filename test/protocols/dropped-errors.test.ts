@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
+import { SimulatedCrash } from "../../host/simulation/machine/disk.ts";
 import { ignoring, OUTAGES, reportUnexpectedTo } from "../../protocols/dropped-errors.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 
@@ -9,6 +10,7 @@ test("only the expected codes are dropped in silence, and any other is reported 
   drop(new TardigradeError("TIMED_OUT", "It is late."));
   drop(Object.assign(new Error("no file"), { code: "ENOENT" }));
   drop(new DOMException("stopped", "AbortError"));
+  drop(new SimulatedCrash("It was killed."));
   expect(reports).toEqual([]);
   for (let tick = 0; tick < 3; tick += 1) drop(new TypeError("x is not a function"));
   drop(new TardigradeError("STATE_CORRUPT", "A page is damaged."));

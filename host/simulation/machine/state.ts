@@ -7,6 +7,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { Clock } from "../../io/seams.ts";
 import { OrderedMap } from "../../store/ordered-map.ts";
 import type { StateReader, StateStore, StateTransaction } from "../../store/state-store.ts";
+import { SimulatedCrash } from "./disk.ts";
 import type { SeededRandom } from "./random.ts";
 
 /** What a transaction changed: each key with what it held before. */
@@ -53,7 +54,9 @@ export class SimulatedState {
     const generation = this.#generation;
     const live = (): void => {
       if (generation !== this.#generation)
-        throw new Error("A simulated process used its state store after the simulation had killed it.");
+        throw new SimulatedCrash(
+          "A simulated process used its state store after the simulation had killed it.",
+        );
     };
     const reader: StateReader = {
       get: (key) => {
