@@ -99,10 +99,9 @@ test("one release updates four kinds of board, and a bad one is rolled back on a
       )
       .toEqual(BOARDS.map((board) => `${board} online ${wanted}`));
   const update = async (sequence: number, app: string, ...more: string[]) => {
-    writeFileSync(
-      join(cwd, "release.wasm"),
-      await releaseOf(sequence, { settleMs: 1000, trialMs: 200_000 }, app),
-    );
+    // The emulated Pico can hold up the virtual board for a second, whose trial would then end before its trap.
+    const settleMs = app === BROKEN_APP ? 60_000 : 1000;
+    writeFileSync(join(cwd, "release.wasm"), await releaseOf(sequence, { settleMs, trialMs: 200_000 }, app));
     return tardi("update", "tag:all", "release.wasm", "--watch", "1s", ...more, ...url);
   };
   await expectAll("1.0.0 ok");
