@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { Bme280 } from "../../../boards/parts/bme280.ts";
 import { SpiTarget } from "../../../boards/parts/buses/spi-target.ts";
 import { Button } from "../../../boards/parts/button.ts";
+import { Relay } from "../../../boards/parts/relay.ts";
 import { SerialDevice } from "../../../boards/parts/serial-device.ts";
 import { Lead } from "../../../boards/parts/wire.ts";
 import { buildFirmware } from "../../../host/simulation/tools/firmware/firmware.ts";
@@ -70,9 +71,10 @@ describe.each(["virtual", "pico", "pico2"] as const)("%s", async (kind) => {
   });
 
   test("a board that is powered down has its outputs off, until a pin restarts it", async () => {
-    const { board, gateway, clock } = await app.start({ parts: { door: new Button({ pin: 22 }) } });
+    const parts = { door: new Button({ pin: 22 }), lamp: new Relay({ pin: 15, on: "high" }) };
+    const { board, gateway, clock } = await app.start({ parts });
     await gateway.command("off");
-    expect(board.pin(15)).toBe(1);
+    expect(parts.lamp.starts).toBe(1);
     await clock.advance("10m");
     expect([board.pin(15), gateway.device().boot]).toEqual([0, 1]);
     const pressedMs = clock.nowMs;
