@@ -84,7 +84,8 @@ test("a new ESP32 project passes its scenario, and is flashed, watched and relea
     `${release} --firmware ${folder}/lamp/firmware/esp32-c3/build/firmware.bin`,
     "takes no updates",
   );
-  await prints(`${release} --firmware`, "esp32-c3: 4100 bytes");
+  // The stand-in's firmware is nearly all padding, which packs well.
+  await prints(`${release} --firmware`, /esp32-c3: \d{3} bytes go.*The firmware comes from the project/s);
   put("bin/idf.py", "echo 'main.c:3: error: oops'; exit 2");
   await prints(release, /esp32-c3: \d+ bytes/);
   await fails(`build ${APP} --board esp32-c3`, "main.c:3: error: oops");
