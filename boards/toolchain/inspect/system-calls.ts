@@ -17,6 +17,7 @@ type Declared = "timer" | "command" | "metric" | "shadow" | "stored";
 const DRIVING_MODES = [2n, 3n, 6n];
 const TEXT_BYTES = exactly(48);
 const SOME_PIN = "some pin";
+const PIN_NUMBER_MAX = 255n;
 const STORAGE = ["the key-value storage"];
 const OK = exactly(0);
 /** These are the special arguments of firmware/sdk/pins.ts, sleep.ts and uart.ts. */
@@ -288,7 +289,11 @@ function named({ among }: Value, some: string, name: (number: number) => string)
   return among?.map((bits) => name(Number(bits))) ?? [some];
 }
 
-const pins = (pin: Value) => named(pin, SOME_PIN, (number) => `pin ${number}`);
+/** The analysis may allow a number that no pin can have. The system refuses it, so it touches nothing. */
+function pins({ among }: Value): string[] {
+  return among?.filter((bits) => bits <= PIN_NUMBER_MAX).map((bits) => `pin ${bits}`) ?? [SOME_PIN];
+}
+
 const onPin = (bus: string, pin: Value) => pins(pin).map((name) => `${bus} on ${name}`);
 
 /** A byte for each pin, the first lowest. */
