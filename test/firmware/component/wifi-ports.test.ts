@@ -461,11 +461,14 @@ describe.runIf(IS_HUNT)("the drivers of an ESP32", () => {
     expect(values(events, "tick").at(-1)).toBe(110_000);
   });
 
-  test.each([
-    ["no partition tardi_data", 0, "NOT_SUPPORTED"],
-    ["protected flash", 2, "JOURNAL_FAILED"],
-  ] as const)("tell the app that a value is not stored: %s", async (fault, from, code) => {
-    expect(values(await run(3, [fault, from, ALWAYS]), "rounds")[1]).toBe(-ERRORS[code].number);
+  test("keep a value beside the journal, through a reset, without the partition tardi_data", async () => {
+    const events = await run(8, ["no partition tardi_data", 0, ALWAYS], ["panic during a read", 5, 6]);
+    expect(values(events, "rounds")).toEqual([1, 2, 3, 4, 5, 6]);
+  });
+
+  test("tell the app that a value is not stored in protected flash", async () => {
+    const events = await run(3, ["protected flash", 2, ALWAYS]);
+    expect(values(events, "rounds")[1]).toBe(-ERRORS.JOURNAL_FAILED.number);
   });
 
   test.each([
