@@ -350,6 +350,8 @@ export declare function markDue(): void;
 /** @sdk group/ledger */
 export declare function hasDue(): boolean;
 /** @sdk group/ledger */
+export declare function isBatchOpen(): boolean;
+/** @sdk group/ledger */
 export declare function saveLedger(): i32;
 /** @sdk group/readings */
 export declare function declareReading(digest: u32): i32;

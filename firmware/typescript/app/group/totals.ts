@@ -6,6 +6,7 @@ import * as sdk from "tardigrade/firmware";
 import {
   addToPart,
   hasDue,
+  isBatchOpen,
   markDue,
   openBatch,
   openPart,
@@ -59,9 +60,14 @@ export class Totals implements Lasting {
   }
 
   async saveOne(part: number, name: string): Promise<boolean> {
-    while (this.isQueued) if (!(await this.sending)) return false;
-    if (unconfirmedAmount(part) === 0) return true;
-    return this.requests.admits(name, BURST) && (await this.send(part));
+    for (;;) {
+      while (this.isQueued) if (!(await this.sending)) return false;
+      if (unconfirmedAmount(part) === 0) return true;
+      // A batch from before a restart goes first, and lacks what was added since.
+      const isNewBatch = !isBatchOpen();
+      if (!(this.requests.admits(name, BURST) && (await this.send(part)))) return false;
+      if (isNewBatch) return true;
+    }
   }
 
   open(): boolean {
