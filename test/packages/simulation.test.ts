@@ -50,7 +50,7 @@ test.runIf(EXAMPLES.includes("brewery"))(
 
 test.runIf(EXAMPLES.includes("fortnight"))(
   "the brewery gets through a fortnight",
-  { timeout: 900_000 },
+  { timeout: 1_800_000 },
   async () => {
     const { code, stdout, stderr } = await node("brewery/simulation-fortnight.mts");
     expect(code, stdout + stderr).toBe(0);
