@@ -170,6 +170,8 @@ export function updatePoll(now: u64): u64 {
   }
   if (state <= RECEIVING || isHeld()) return NEVER;
   if (state == CHECKING) {
+    // The app may have begun a sleep since the last step.
+    sleepPutOff();
     const dueAt = downloadErases() ? linkPause(now) : now;
     if (now < dueAt) return dueAt;
     if (!downloadStep()) goOn();

@@ -36,8 +36,8 @@ static bool is_pin(uint32_t pin) {
 }
 
 /**
- * While its input is on, an RP2350's pad that was high stays at 2.2 V against its pull-down (erratum E9). So the input of
- * such a pad is on only during a read, which is the datasheet's workaround. Edges need it all the time.
+ * While its input is on, an RP2350's pad that was high stays at 2.2 V against its pull-down (erratum E9). So the
+ * input of such a pad is on only during a read, which is the datasheet's workaround. Edges need it all the time.
  */
 static bool keeps_input_on(uint32_t pin, uint32_t mode, bool is_high) {
 #ifdef RP2350
@@ -92,7 +92,7 @@ int32_t port_pin_read(uint32_t pin) {
   if (!is_pin(pin) || modes[pin] == OFF) return -ERROR_PIN_INVALID;
 #ifdef RP2350
   uint32_t pad = REGISTER(PAD(pin));
-  /* A pad without a pull belongs to the ADC. Each read of the register takes some cycles, in which the level arrives. */
+  /* A pad without a pull belongs to the ADC. Each read of the register takes some cycles, for the level to arrive. */
   if (pad & PAD_PULL_DOWN) REGISTER(PAD(pin)) = pad | PAD_INPUT;
   for (int left = PAD_SETTLING; left > 0; left -= 1) (void)REGISTER(PAD(pin));
   int32_t level = REGISTER(SIO_GPIO_IN) >> pin & 1;
