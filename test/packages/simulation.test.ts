@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag long
 // @module-tag release
 /** The simulator's guide and the examples' simulations work with an installed package outside the clone. */
 import { spawn } from "node:child_process";

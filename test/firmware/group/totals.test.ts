@@ -1,4 +1,5 @@
 // @module-tag hunt
+// @module-tag long
 // @module-tag release
 /** Every board adds to eight totals. The hunt and a release add a group of five, and a release watches for a week. */
 import { ok } from "node:assert/strict";
