@@ -21,6 +21,8 @@ const UNTESTED = join(ROOT, "build/release-untested");
 /** The journal lies beside the files that its steps have made, so that it is removed with them. */
 const STEPS = join(UNTESTED, "steps.txt");
 const PACKING = "packing";
+/** This entry point needs an optional package, which its users install. All others must load without it. */
+const WITH_PEER = { entry: "./opentelemetry", peer: "@opentelemetry/api" } as const;
 const SMALL_PACKAGES = join(ROOT, "build/packages");
 
 interface Manifest {
@@ -99,16 +101,21 @@ function tryPackage(tarball: string, version: string): void {
   using project = mkdtempDisposableSync(join(tmpdir(), "tardigrade-release-"));
   const name = tarball.replace(`-${version}.tgz`, "");
   const installed = join(project.path, "node_modules", name);
-  npm(
-    ["install", "--prefix", project.path, "--no-audit", "--no-fund", join(UNTESTED, tarball)],
-    project.path,
-  );
+  const install = (what: string): void =>
+    npm(["install", "--prefix", project.path, "--no-audit", "--no-fund", what], project.path);
+  const importAll = (entries: readonly string[]): void => {
+    const imports = entries.map((entry) => `import "${name}${entry.slice(1)}";`);
+    writeFileSync(join(project.path, "imports.mjs"), imports.join("\n"));
+    outputOf(process.execPath, ["imports.mjs"], project.path);
+  };
+  install(join(UNTESTED, tarball));
   const { bin = {}, exports = {} } = readManifest(installed, "package.json");
-  const imports = Object.entries(exports).flatMap(([entry, target]) =>
-    target.default === undefined ? [] : `import "${name}${entry.slice(1)}";`,
-  );
-  writeFileSync(join(project.path, "imports.mjs"), imports.join("\n"));
-  outputOf(process.execPath, ["imports.mjs"], project.path);
+  const entries = Object.keys(exports).filter((entry) => exports[entry]?.default !== undefined);
+  importAll(entries.filter((entry) => entry !== WITH_PEER.entry));
+  if (entries.includes(WITH_PEER.entry)) {
+    install(WITH_PEER.peer);
+    importAll([WITH_PEER.entry]);
+  }
   for (const program of new Set(Object.values(bin)))
     if (!outputOf(process.execPath, [join(installed, program), "--version"], project.path).includes(version))
       throw new Error(`${program} of ${name} does not print version ${version}.`);
