@@ -1,6 +1,6 @@
 /** A plan leaves out the devices on which an update would lose a value, or could bend a temperature. */
 import { expect, test } from "vitest";
-import type { DeviceRow, Reported } from "../../../../../host/gateway/data/state/device-row.ts";
+import type { DeviceRow } from "../../../../../host/gateway/data/state/device-row.ts";
 import type { GatewayHost } from "../../../../../host/gateway/feature-api/feature.ts";
 import { unitsOf } from "../../../../../host/gateway/services/rollouts/site-units.ts";
 import type { DeviceSummary } from "../../../../../host/model/service/devices.ts";
@@ -42,8 +42,8 @@ test("a variable of the gateway is no value that an update could lose", () => {
     states,
     checksSavedValues: true,
   });
-  const linesWith = (reported: Partial<Reported>): string => {
-    const row = standIn<DeviceRow>({ reported: standIn<Reported>({ entries: { start: 250 }, ...reported }) });
+  const linesWith = (reported: object): string => {
+    const row = standIn<DeviceRow>({ reported: { entries: { start: 250 }, ...reported } });
     const [unit = {}] = unitsOf(standIn<GatewayHost>({ row: () => row }), [device], releaseOf(5, {}));
     return linesOf(unit, {});
   };
