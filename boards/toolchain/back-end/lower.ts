@@ -86,12 +86,13 @@ export function lowerInstantiate({ layout, runtime, target, isShortened, step }:
   for (const { address, bytes } of layout.owned)
     if (bytes > 0 || !isShortened) b.callBase("memset", [pointerTo(b, "ram", address), 0, bytes], 0);
   const unpack = { kind: "own", function: runtime.exports.get("unpack") as WasmFunction } as const;
+  const constants = target.origin(b, "constants");
   for (const { address, bytes } of layout.initialRuns()) {
     const packed = pack(bytes);
     const stored = packed.length < bytes.length + (isShortened ? IMPORT_BYTES : 0) ? packed : bytes;
     const words = [
       pointerTo(b, "ram", address),
-      pointerTo(b, "constants", layout.addConstants(stored)),
+      binary(b, "add", layout.addConstants(stored) >>> 0, constants),
       stored.length,
     ];
     b.call(stored === packed ? unpack : { kind: "base", name: "memcpy" }, words, 0);

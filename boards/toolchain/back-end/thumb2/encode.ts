@@ -150,12 +150,14 @@ export class Thumb2Encoder implements Encoder {
       case "sub64":
         return [...operate("sub", to, x, y, true), ...operate("sbc", high, third, fourth)];
       case "set":
-        return [
-          ...this.#compare(one),
-          arm.eitherOr(one.condition),
-          ...arm.constant(to, 1),
-          ...arm.constant(to, 0),
-        ];
+        return (
+          comparedWithZero(to, one) ?? [
+            ...this.#compare(one),
+            arm.eitherOr(one.condition),
+            ...arm.constant(to, 1),
+            ...arm.constant(to, 0),
+          ]
+        );
       case "call":
         // Only a call without arguments and results keeps the registers.
         return one.keepsRegisters ? [push(CLOBBERED), ...this.#call(one), pop(CLOBBERED)] : this.#call(one);
@@ -221,6 +223,18 @@ function shorterForm(one: Straight): number[] | undefined {
   const whole = arm.constant(to, x);
   // A lower half of one byte needs no movw before the movt.
   return whole.length === 4 ? [...arm.constant(to, x & 0xff), ...whole.slice(2)] : undefined;
+}
+
+/** Returns code that sets `to` to 1 or 0 in fewer than the usual four instructions, if there is any. */
+function comparedWithZero(to: number, { condition, uses }: Test): number[] | undefined {
+  if (uses.length !== 2 || uses[1] !== 0) return undefined;
+  const x = id(uses[0]);
+  if (condition === "lt") return arm.shiftByConstant("lsr", to, x, 31);
+  // Only zero has 32 leading zeros.
+  if (condition === "eq")
+    return [...arm.threeRegisters("clz", to, [x]), ...arm.shiftByConstant("lsr", to, to, 5)];
+  if (condition !== "ne") return undefined;
+  return [...arm.withImmediate("sub", to, x, 0, true), arm.onlyIf("ne"), ...arm.constant(to, 1)];
 }
 
 const compareWords = (x: Operand, y: Operand): number[] =>
