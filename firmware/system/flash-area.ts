@@ -34,9 +34,15 @@ const MESSAGE: usize = UNPACKED + PAYLOAD_BYTES_MAX;
 
 let isBacklogClosed: bool = false;
 
-/** The board works as one without a backlog until its next boot. What the backlog holds stays there. */
+/** The board works as one without a backlog until it starts its app again. What the backlog holds stays there. */
 export function backlogLeaveClosed(): void {
   isBacklogClosed = true;
+}
+/** Returns true if the board has a backlog that it has left closed, which the caller must then open. */
+export function backlogEndClosure(): bool {
+  const wasClosed = isBacklogClosed;
+  isBacklogClosed = false;
+  return wasClosed && hasBacklog();
 }
 
 /** These two are constants in a base without the area, whose compiler then drops the code for it. */

@@ -40,6 +40,7 @@ import {
 import { appAdvanceTime, appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
 import { appDataLength } from "./app-data";
 import { expandersRelease } from "./app-peripherals";
+import { appRetry } from "./app-retry";
 import { bootCount, bootStart } from "./boot";
 import { hasShortHello } from "./checksum";
 import { clockHear } from "./clock";
@@ -126,15 +127,7 @@ import { IS_COMPACT, IS_COMPONENT } from "./sizes";
 import { plansSleep, sleepHasEnded, sleepIsQuiet } from "./sleep";
 import { stateChangesFlush, stateChangesOpen, stateChangesPoll } from "./state-changes";
 import { stoppedSleeperPoll } from "./stopped-sleeper";
-import {
-  appBegin,
-  appRecover,
-  appRelease,
-  appRestart,
-  appStopped,
-  appTrapped,
-  CRASHES_MAX,
-} from "./supervisor";
+import { appBegin, appRecover, appRelease, appStopped, appTrapped, CRASHES_MAX } from "./supervisor";
 import { takeTableRequest } from "./table-requests";
 import { batchRecover, errorAdd, errorSeldom, showBatches } from "./telemetry";
 import {
@@ -432,7 +425,7 @@ function runCommand(): void {
     const id = commandId();
     appRelease();
     saveForStop();
-    appRestart();
+    appRetry();
     commandAnswer(id, appStopped());
     return sessionHelloRequested();
   }

@@ -3,11 +3,12 @@
  * an app, the board tells its gateway, sleeps, and starts the app again. Each of those connections can bring an update.
  */
 import { APP_ISOLATED } from "../../assembly/errors/codes.generated";
+import { appRetry } from "./app-retry";
 import { hasTimedPowerDown, power_down_for } from "./power-down";
 import { sessionHelloRequested } from "./session";
 import { plansSleep, sleepBegin, sleepEndsAt, sleepLasts } from "./sleep";
 import { counted, IS_SLEEPER, sleepNotes } from "./sleep-notes";
-import { appRelease, appRestart, appStarts, appStopped } from "./supervisor";
+import { appRelease, appStarts, appStopped } from "./supervisor";
 import { NEVER } from "./timers";
 
 /** The pause doubles with each failure in a row. */
@@ -32,7 +33,7 @@ export function stoppedSleeperPoll(now: u64): u64 {
   }
   if (now < sleepEndsAt()) return sleepEndsAt();
   appRelease();
-  appRestart();
+  appRetry();
   sessionHelloRequested();
   return now;
 }

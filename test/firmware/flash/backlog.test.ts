@@ -107,17 +107,25 @@ test("an app that asks for nothing writes nothing while the link is up, and lose
   expect(sorted(valuesIn(await logged(world)))).toEqual(Array.from({ length: count }, (_, at) => at));
 });
 
-test("a board that crashes even without its app reaches its gateway, and keeps its backlog for the next boot", async () => {
-  const world = await new Logger(1, { syncMs: 20 }).begin();
-  await world.offline(100_000);
-  for (let crash = 0; crash < 6; crash += 1) world.board.reset("watchdog");
-  await world.online();
-  expect(world.gateway.device(BOARD)?.stopped).toBe("APP_ISOLATED");
-  expect(world.history().length).toBeLessThan(20);
-  world.board.reset();
-  await world.clock.advance(10_000);
-  expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()]);
-});
+test.each<[string, (world: Logger) => unknown]>([
+  ["the next boot", (world) => world.board.reset()],
+  ["restart-app", (world) => world.gateway.command(BOARD, { name: "restart-app" })],
+])(
+  "a board that crashes even without its app reaches its gateway, and keeps its backlog for %s",
+  async (_, repair) => {
+    const world = await new Logger(1, { syncMs: 20 }).begin();
+    await world.offline(100_000);
+    for (let crash = 0; crash < 6; crash += 1) world.board.reset("watchdog");
+    await world.online();
+    expect(world.gateway.device(BOARD)?.stopped).toBe("APP_ISOLATED");
+    expect(world.history().length).toBeLessThan(20);
+    await Promise.all([repair(world), world.clock.advance(10_000)]);
+    // This outage is too long for the RAM.
+    await world.offline(300_000);
+    await world.online();
+    expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()]);
+  },
+);
 
 test("every value and every time is kept exactly", { tags: "slow" }, async () => {
   const random = seededRandom(seedOr(3));

@@ -198,7 +198,7 @@ describe("any life of line, board and gateway", () => {
     world.line.plug();
     world.disk.capacityBytes = Number.POSITIVE_INFINITY;
     await world.drain();
-    // After six crashes in a row, a board leaves its backlog closed until its next boot.
+    // After six crashes in a row, a board leaves its backlog closed until it starts its app again.
     if (world.board.figures().appStopped !== 0) {
       world.resetBoard("software");
       await world.clock.advance(10_000);
