@@ -19,7 +19,7 @@ import {
   unfitValuesOf,
   watched,
 } from "./device-figures.ts";
-import { lostSettingsOf, programSettingsOf } from "./program-settings.ts";
+import { lostOnTrialOf, lostSettingsOf, programSettingsOf } from "./program-settings.ts";
 import { isStoredAs, type Report, type Rollout } from "./records.ts";
 
 /** For a device to be heard by a node that has just taken it over. */
@@ -162,8 +162,12 @@ export class DeviceRun {
 
   #update(rollout: Rollout, row: DeviceRow, report: Report): Report {
     const { step, policy, ignoresHolds = false } = rollout;
-    const problem = this.#unfitValues(rollout, row);
-    if (problem !== undefined) return this.#fail(report, problem);
+    const lost = report.phase === "trial" ? lostOnTrialOf(row, report.settings) : undefined;
+    const problem = lost ?? this.#unfitValues(rollout, row);
+    if (problem !== undefined) {
+      this.stop();
+      return this.#fail(report, problem);
+    }
     this.#ensureCall("confirmed", this.#mayForce(row, ignoresHolds), async (options) =>
       this.#host.queries.updateDevice(this.#device, await this.#prepare(), {
         ...options,

@@ -123,6 +123,8 @@ test.each<[string, object, Partial<Rollout>, Report["phase"]]>([
   await round();
   row.reported = { ...row.reported, states: [{ ...TARGET, ...change }] };
   if (deed === "narrows") row.unfit = { life: row.life, boot: row.helloBoot, names: ["target"] };
+  calls[0]?.onProgress?.(fake({ phase: "trial" }));
+  expect((await round()).phase).toBe(phase === "failed" ? phase : "trial");
   calls[0]?.resolve({ outcome: "confirmed" });
   const { phase: reached, problem = "" } = await round();
   expect([reached, problem.includes("saved for target")]).toEqual([phase, phase === "failed"]);
