@@ -36,6 +36,8 @@ const WILL_MS = { board: 45_000, other: 90_000 };
 const ZIGBEE_TIMEOUT_MS = { active: 10 * MINUTE_MS, passive: 1500 * MINUTE_MS };
 /** A gateway trusts a last will only after it has heard the device for this long without one. */
 const STAYS_MS = 5 * MINUTE_MS;
+/** A board without readings still gives signs of life, from which its gateway learns that it never sleeps. */
+const SIGN_OF_LIFE_MS = 5 * MINUTE_MS;
 const FAMILIES_WITH_WILL = /^(tasmota|shelly|esphome|homie)/;
 export const ZIGBEE = "zigbee2mqtt";
 
@@ -136,7 +138,8 @@ export class StandIn extends Device {
     if (this.#away !== undefined) this.#portAt(host)?.bridged(true);
     else if (this.#link?.host === host && nowMs < this.#dueMs) return;
     this.#away = undefined;
-    this.#dueMs = nowMs + (this.#nextPauseMs() || Number.POSITIVE_INFINITY);
+    this.#dueMs =
+      nowMs + (this.#nextPauseMs() || (this.isBoard ? SIGN_OF_LIFE_MS : Number.POSITIVE_INFINITY));
     this.#report(this.#portAt(host));
   }
 
