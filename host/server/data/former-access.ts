@@ -85,7 +85,7 @@ function read(path: string): Former {
   } catch (cause) {
     throw new TardigradeError(
       "FILE_UNREADABLE",
-      `${path} is damaged, so the former customers are unknown. Take it from a backup, or delete it to forget them.`,
+      `${path} is damaged, so the former customers and the revoked passwords are unknown. Take it from a backup, or delete it to forget them.`,
       { cause },
     );
   }

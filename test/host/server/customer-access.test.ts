@@ -98,7 +98,7 @@ test("no tag changes while the list of former customers is damaged", async () =>
   onTestFinished(() => writeFileSync(path, whole));
   writeFileSync(path, "{ tags");
   expect((await change("own-1", { addTags: ["globex"] })).error?.message).toContain(
-    "former customers are unknown",
+    "former customers and the revoked passwords are unknown",
   );
 });
 
