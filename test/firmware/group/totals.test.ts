@@ -1,48 +1,14 @@
 // @module-tag hunt
 // @module-tag long
 // @module-tag release
-/** Every board adds to eight totals. The hunt and a release add a group of five, and a release watches for a week. */
+/** Every board adds to eight totals. The hunt and a release add a group of five. */
 import { ok } from "node:assert/strict";
 import { expect, test } from "vitest";
-import { openStation, type Station, stationApp, TOTALS } from "../../support/group/station.ts";
-import { byTier, IS_RELEASE } from "../../support/tier.ts";
+import { openStation, stationApp } from "../../support/group/station.ts";
+import { addedBy, PARTS } from "../../support/group/watch-totals.ts";
+import { byTier } from "../../support/tier.ts";
 
-/** The reference gives this time for a board with more than four totals. */
-const SAVED_MINUTES = 40;
 const SIZES = byTier({ short: [3], hunt: [3, 5] });
-const PARTS = Array.from({ length: TOTALS }, (_, at) => at);
-
-async function addedBy({ group, command }: Station): Promise<number> {
-  let sum = 0;
-  for (const at of group.boards.keys()) sum += await command(at + 1, "added");
-  return sum;
-}
-
-test.each(SIZES)(
-  "in a group of %i, each total is saved in its stated time",
-  async (size) => {
-    const station = await openStation(stationApp({ size, isCounting: true }));
-    // The first hours use up what a board may write ahead of its share.
-    const minutes = IS_RELEASE ? 7 * 1440 : 180;
-    let worst = 0;
-    // Each look comes just before the boards save.
-    await station.simulation.pass("9m");
-    for (let minute = 9; minute < minutes; minute += 10) {
-      const added = await addedBy(station);
-      for (const part of PARTS) {
-        const saved = await station.command(size, "saved", part);
-        ok(added - saved <= size * SAVED_MINUTES, `A total lacks ${added - saved} after ${minute} minutes.`);
-        for (let number = 1; number <= size; number += 1)
-          worst = Math.max(worst, (await station.command(number, "value", part)) - saved);
-      }
-      ok(worst <= SAVED_MINUTES, `A board has held an amount for ${worst} minutes.`);
-      await station.simulation.pass(600_000 - ((station.simulation.nowMs + 60_000) % 600_000));
-    }
-    const errors = station.group.boards.map(({ id }) => station.site.gateway.device(id)?.counts.errors);
-    expect([errors, station.alerts(), station.starts()]).toEqual([Array(size).fill(0), [], 1]);
-  },
-  IS_RELEASE ? 3_600_000 : undefined,
-);
 
 test.each(SIZES)("in a group of %i, an update and its revert lose nothing of any total", async (size) => {
   const station = await openStation(stationApp({ size, isCounting: true }));
