@@ -36,6 +36,8 @@ const CHARACTER_BITS: u32 = 11;
 /** With 2 % of the characters garbled, one copy of a vote in two is lost, and all five copies of one vote in twenty. */
 const COPIES: i32 = 5;
 const ROUTINE_COPIES: i32 = 2;
+/** With 5 %, every second ping is lost. A copy takes less time than the wait for the next turn. */
+const PING_COPIES: i32 = 3;
 /** The copies of a frame must fit into the UART's queue, and have arrived within this time. */
 const COPIES_BYTES_MAX: i32 = 256;
 const COPIES_US: u32 = 250_000;
@@ -134,7 +136,13 @@ class Line implements EdgeListener, AlarmListener {
 
   private send(): void {
     const bytes = changetype<usize>(this.bytes);
-    const wanted = hasPing() || !isNoisy() ? 1 : isRoutine(nextMessage()) ? ROUTINE_COPIES : COPIES;
+    const wanted = !isNoisy()
+      ? 1
+      : hasPing()
+        ? PING_COPIES
+        : isRoutine(nextMessage())
+          ? ROUTINE_COPIES
+          : COPIES;
     const frameBytes = hasPing() ? writePing(bytes, ownStatus()) : nextFrame(bytes);
     memory.copy(WORK, bytes, frameBytes);
     const length = cobsEncode(WORK, frameBytes, bytes + 1, ENCODED_BYTES_MAX - 2) + 2;
