@@ -301,7 +301,7 @@ function missingRole(client: MqttClient, what: string, role: string): Tardigrade
   const who = client.options.username ?? "this client";
   return new TardigradeError(
     "FORBIDDEN",
-    `${what} needs the role ${role}, and the broker refused it for ${who}. Log in as another user with --username, or have an admin give the role with \`tardi user role\`. A wrong --site is refused in the same way.`,
+    `${what} needs the role ${role}, and the broker refused it for ${who}. Log in with --username as a user who has it. An admin makes one with \`tardi user add\`, or gives the role with \`tardi user role\`. A wrong --site is refused in the same way.`,
   );
 }
 
