@@ -36,6 +36,7 @@ import { type CommandCount, Commands } from "./commands.ts";
 import { countLog, type LogCount } from "./count-log.ts";
 import { countSite, type SiteCount } from "./count-site.ts";
 import { type Downstream, openDownstream } from "./downstream.ts";
+import { DRAIN_MS, drained } from "./drain.ts";
 import { EarlyPage } from "./early-page.ts";
 import { type CrashCount, FAN_APP, FanCrash } from "./fan-crash.ts";
 import { GatewayProcess } from "./gateway-process.ts";
@@ -47,7 +48,6 @@ import { SiteProcesses } from "./site-processes.ts";
 import { unoDrained } from "./uno-drain.ts";
 
 const READY_MS = 60_000;
-const DRAIN_MS = 60_000;
 const COMMAND_EVERY_MS = 3_000;
 const LINE_EVERY_MS = 10_000;
 const ECHO_MS = 500;
@@ -304,21 +304,16 @@ class StartRun {
     this.#group?.pause();
     const commands = await this.#commands.count();
     boards.pause();
-    await this.#until(
-      () =>
-        boards.isPaused &&
-        boards.figures?.held === 0 &&
-        boards.figures.batched === 0 &&
-        !this.#group?.figures.waiting,
-      DRAIN_MS,
-      () => draining.update(`${boards.figures?.held ?? 0} messages on boards`),
-    );
+    const onBoards = (): number =>
+      boards.isPaused && boards.figures
+        ? boards.figures.held + boards.figures.batched + (this.#group?.figures.waiting ?? 0)
+        : Number.POSITIVE_INFINITY;
+    await this.#drain(onBoards, () => draining.update(`${boards.figures?.held ?? 0} messages on boards`));
     const mutedMs = this.#clock.monotonicMs();
     const late = this.#group?.figures ?? { produced: 0, dropped: 0 };
     const expected = boards.expected + late.produced - late.dropped;
-    await this.#until(
-      () => downstream.readings - downstream.readingsOf(UNO) >= expected,
-      DRAIN_MS,
+    await this.#drain(
+      () => expected - downstream.readings + downstream.readingsOf(UNO),
       () => draining.update(`${downstream.readings} of ${expected} readings forwarded`),
     );
     if (this.#prepared.uno !== undefined) {
@@ -408,6 +403,10 @@ class StartRun {
   async close(): Promise<void> {
     await this.#gateway.close();
     await Promise.all([this.#boards?.close(), this.#group?.close(), this.#fan?.close()]);
+  }
+
+  #drain(missing: () => number, tick: () => void): Promise<void> {
+    return this.#until(drained(this.#clock, missing), Number.POSITIVE_INFINITY, tick);
   }
 
   async #until(condition: () => boolean, limitMs: number, tick: () => void = () => undefined): Promise<void> {
