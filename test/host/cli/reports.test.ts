@@ -67,7 +67,10 @@ test("the demo's summary hides no failure", async () => {
   } as unknown as StartReport;
   expect(isWhole(report)).toBe(true);
   for (const [more, text] of [
-    [{ site: { gateways: 3, different: 2 } }, "2 points of the history differ"],
+    [
+      { site: { gateways: 3, different: 2, example: "For a t" } },
+      "2 points of the history differ between the 3 gateways. For a t",
+    ],
     [{ apply: { committed: 1, aborted: 0, half: 5 } }, "5 reached only some"],
     [{ rollout: { isRight: false } }, "The rollouts went wrong"],
   ] as const) {

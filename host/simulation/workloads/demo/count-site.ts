@@ -13,6 +13,14 @@ const TOO_MANY_REQUESTS = 429;
 export interface SiteCount extends Omit<LogCount, "possibleGaps" | "records"> {
   /** Points that are not on all gateways, or not at the same time. */
   readonly different: number;
+  /** A sentence about the first of them. */
+  readonly example?: string;
+}
+
+interface Difference {
+  readonly key: string;
+  readonly one: HistoryPoint | undefined;
+  readonly other: HistoryPoint | undefined;
 }
 
 interface Content {
@@ -30,12 +38,17 @@ export async function countSite(
 ): Promise<SiteCount> {
   const all = await Promise.all(httpPorts.map((port) => contentOf(port, apart)));
   const [first] = all as [Content];
+  const found = all.slice(1).flatMap((one) => differences(first, one));
+  const [example] = found;
   return {
     stored: Math.min(...all.map(({ readings }) => readings)),
     duplicated: Math.max(0, ...all.map(({ readings }) => readings - expected)),
     dropped: first.dropped,
     apart: first.apart,
-    different: all.slice(1).reduce((sum, one) => sum + difference(first, one), 0),
+    different: found.length,
+    ...(example && {
+      example: `For ${example.key}, one gateway has ${textOf(example.one)}, and another has ${textOf(example.other)}.`,
+    }),
   };
 }
 
@@ -76,15 +89,19 @@ async function contentOf(httpPort: number, apart: ReadonlySet<string>): Promise<
   return { ...sums, series };
 }
 
-function difference(a: Content, b: Content): number {
-  let count = 0;
+function differences(a: Content, b: Content): Difference[] {
+  const found: Difference[] = [];
   for (const key of new Set([...a.series.keys(), ...b.series.keys()])) {
     const [ours, theirs] = [a.series.get(key) ?? [], b.series.get(key) ?? []];
-    count += Math.abs(ours.length - theirs.length);
-    for (let at = 0; at < Math.min(ours.length, theirs.length); at += 1) {
-      const [one, other] = [ours[at], theirs[at]] as [HistoryPoint, HistoryPoint];
-      if (one.value !== other.value || Math.abs(one.timeMs - other.timeMs) > SAME_MS) count += 1;
+    for (let at = 0; at < Math.max(ours.length, theirs.length); at += 1) {
+      const [one, other] = [ours[at], theirs[at]];
+      if (!one || !other || one.value !== other.value || Math.abs(one.timeMs - other.timeMs) > SAME_MS)
+        found.push({ key, one, other });
     }
   }
-  return count;
+  return found;
+}
+
+function textOf(point: HistoryPoint | undefined): string {
+  return point === undefined ? "nothing" : `${point.value} at ${new Date(point.timeMs).toISOString()}`;
 }

@@ -25,6 +25,7 @@ export interface StartReport {
     readonly gateways: number;
     /** Points of all histories together that are not the same on all gateways. */
     readonly different: number;
+    readonly example?: string | undefined;
   };
   readonly apply?: ApplyCount;
   readonly rollout?: RolloutCount;
@@ -77,7 +78,7 @@ export function summarize({
     note(
       site.different === 0
         ? `The histories of all ${site.gateways} gateways are the same.`
-        : `${site.different} points of the history differ between the ${site.gateways} gateways.`,
+        : `${site.different} points of the history differ between the ${site.gateways} gateways. ${site.example}`,
     );
   if (firmata !== undefined)
     note(

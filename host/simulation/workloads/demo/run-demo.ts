@@ -385,7 +385,7 @@ class StartRun {
       ...(hasUno ? { firmata: { stored: log.apart, forwarded: apart } } : {}),
       ...(site === undefined
         ? {}
-        : { site: { gateways: this.#options.gateways, different: site.different } }),
+        : { site: { gateways: this.#options.gateways, different: site.different, example: site.example } }),
       ...(this.#applies && { apply: this.#applies.count }),
       ...(this.#rollouts && { rollout: this.#rollouts.count }),
       ...(group && { group }),

@@ -85,9 +85,17 @@ describe("a site", () => {
     [POINTS, 4, { stored: 9 }],
     [POINTS, 7, { duplicated: 2 }],
     [[{ timeMs: 1100, value: 1 }, POINTS[1]], 5, {}],
-    [[{ timeMs: 1101, value: 1 }, POINTS[1]], 5, { different: 1 }],
-    [[POINTS[0], { timeMs: 2000, value: 3 }], 5, { different: 1 }],
-    [[], 5, { different: 2 }],
+    [
+      [{ timeMs: 1101, value: 1 }, POINTS[1]],
+      5,
+      { different: 1, example: expect.stringContaining("1 at 1970-01-01T00:00:01.101Z") },
+    ],
+    [
+      [POINTS[0], { timeMs: 2000, value: 3 }],
+      5,
+      { different: 1, example: expect.stringMatching(/^For a t, one gateway has 2 .* has 3 /) },
+    ],
+    [[], 5, { different: 2, example: expect.stringContaining("another has nothing") }],
   ])("whose second gateway has %j and %d readings counts %j", async (points, readings, wrong) => {
     expect(await count(points as object[], readings)).toEqual({
       stored: 10,
