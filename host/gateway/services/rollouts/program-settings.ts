@@ -20,8 +20,8 @@ export function programSettingsOf(row: DeviceRow): readonly ProgramSetting[] {
 }
 
 /**
- * Returns that problem as soon as a firmware on trial has described its program. The program runs with `initial`
- * meanwhile, and a final release has no way back after its trial.
+ * Works like lostSettingsOf(), as soon as a firmware on trial has described its program. The program runs with
+ * `initial` meanwhile, and a final release has no way back after its trial.
  */
 export function lostOnTrialOf(row: DeviceRow, before?: readonly ProgramSetting[]): string | undefined {
   const isDescribed = row.reported.states?.some(({ isOfProgram }) => isOfProgram);

@@ -1,4 +1,4 @@
-/** Says when to stop waiting for readings that are on their way. A slow machine may need minutes, and has lost nothing. */
+/** Says when to stop waiting for readings that are on their way. A slow machine may need minutes for them. */
 import type { Clock } from "../../../io/seams.ts";
 
 export const DRAIN_MS = 60_000;
