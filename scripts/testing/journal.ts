@@ -16,6 +16,7 @@ export class Journal {
   readonly #commit: string;
   /** The commit's lines from earlier runs. */
   readonly #earlier: readonly string[];
+  readonly #added = new Set<string>();
 
   constructor(path: string, readCommit: () => string | undefined = unchangedCommit) {
     const commit = readCommit();
@@ -24,10 +25,7 @@ export class Journal {
     this.#path = path;
     this.#readCommit = readCommit;
     this.#commit = commit;
-    // What follows the last line break was cut off while it was written.
-    const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1) : [];
-    this.#earlier = lines.filter((line) => line.startsWith(`${commit} `));
-    this.forgetThisRun();
+    this.#earlier = this.#keep((line) => line.startsWith(`${commit} `));
   }
 
   /** Returns whether an earlier run has done this work. */
@@ -36,12 +34,25 @@ export class Journal {
   }
 
   add(name: string): void {
-    if (this.#readCommit() === this.#commit) appendFileSync(this.#path, `${this.#commit} ${name}\n`);
+    if (this.#readCommit() !== this.#commit) return;
+    const line = `${this.#commit} ${name}`;
+    this.#added.add(line);
+    appendFileSync(this.#path, `${line}\n`);
   }
 
+  /** What another run has noted meanwhile stays. */
   forgetThisRun(): void {
+    this.#keep((line) => !this.#added.has(line));
+  }
+
+  /** Removes all other lines from the file, and returns those that are left. */
+  #keep(isKept: (line: string) => boolean): readonly string[] {
+    // What follows the last line break was cut off while it was written.
+    const lines = existsSync(this.#path) ? readFileSync(this.#path, "utf8").split("\n").slice(0, -1) : [];
+    const kept = lines.filter(isKept);
     mkdirSync(dirname(this.#path), { recursive: true });
-    writeFileSync(this.#path, this.#earlier.map((line) => `${line}\n`).join(""));
+    writeFileSync(this.#path, kept.map((line) => `${line}\n`).join(""));
+    return kept;
   }
 }
 

@@ -29,3 +29,12 @@ test("a line that was cut off counts for nothing, and does not spoil the next on
   open().add("after");
   expect(["before", "torn", "after"].map((name) => open().has(name))).toEqual([true, false, true]);
 });
+
+test("a run that forgets its work leaves that of a run beside it", () => {
+  const open = () => new Journal(join(folder, "two.txt"), () => "first");
+  const [failing, other] = [open(), open()];
+  failing.add("doubtful");
+  other.add("sound");
+  failing.forgetThisRun();
+  expect(["doubtful", "sound"].map((name) => open().has(name))).toEqual([false, true]);
+});
