@@ -14,11 +14,11 @@ import { createLogger } from "../../../observe/logger.ts";
 import { note, print, printJson } from "../../../terminal/output.ts";
 import { boardsArguments, prepareBoards } from "./boards.ts";
 import { BoardsProcess } from "./boards-process.ts";
+import { drained } from "./drain.ts";
 import { GatewayProcess } from "./gateway-process.ts";
 import type { StartOptions } from "./options.ts";
 
 const READY_MS = 60_000;
-const DRAIN_MS = 120_000;
 
 /** Resolves with the exit code, which is 1 if a reading is lost or duplicated. */
 export async function startCommand(given: StartOptions & { readonly sites: number }): Promise<number> {
@@ -97,13 +97,15 @@ export async function startCommand(given: StartOptions & { readonly sites: numbe
 
 async function count({ database }: FleetServer, groups: readonly BoardsProcess[]) {
   for (const boards of groups) boards.pause();
-  for (const untilMs = performance.now() + DRAIN_MS; ; await sleep(500)) {
+  let missing = Number.POSITIVE_INFINITY;
+  for (const isOver = drained(systemClock(), () => missing); ; await sleep(500)) {
     const isPaused = groups.every((boards) => boards.isPaused);
     const produced = groups.reduce((sum, { expected }) => sum + expected, 0);
     const [{ stored = 0, different = 0 } = {}] = await database.query<{ stored: number; different: number }>(
       "select count(*)::int as stored, count(distinct (series, time, value))::int as different from fleet.readings",
     );
-    if ((isPaused && different >= produced) || performance.now() > untilMs)
+    if (isPaused) missing = produced - different;
+    if (isOver())
       return {
         produced,
         stored,
