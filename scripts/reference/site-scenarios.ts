@@ -4,7 +4,7 @@ import { table } from "./markdown.ts";
 const INTRO: readonly string[] = [
   "A scenario with `site: tardigrade.yaml` runs that file's rules on the real gateway in virtual time, and notifies nobody. [The examples](../examples/automations) have one. `start` is a local time, which is noon on Monday, 5 January 2026 by default, and `location` replaces the site's.",
   "Each entry under `devices` can have `metrics`, their `units`, `states`, `commands`, `tags` and a `place`. It obeys each action, and repeats its metrics each minute, or as often as `every` says. The gateway and the devices begin 40 s before `start`.",
-  "A scenario uses only the settings `site`, `timeZone`, `location`, `meanings`, `devices`, `computed`, `variables`, `automations`, `outputs`, `interlocks` and `alerts`, without `alerts.receivers` and `alerts.thresholds`.",
+  "A scenario uses only the settings `site`, `timeZone`, `location`, `meanings`, `devices`, `computed`, `variables`, `automations`, `outputs`, `interlocks` and `alerts`, without `alerts.receivers` and `alerts.thresholds`. A state also has the class that `plain.rules` gives it.",
 ];
 
 const STEPS: readonly (readonly [example: string, meaning: string])[] = [

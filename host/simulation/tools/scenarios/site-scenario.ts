@@ -95,7 +95,8 @@ export async function runSiteScenario(
   const steps = need("steps")
     .items('"- delay: 1s"')
     .map((item) => ({ place: item.place, run: stepOf(item, devices) }));
-  const settings = { ...config, ...locationIn(get("location")) };
+  const meanings = [...(config.meanings ?? []), ...devices.flatMap(({ id }) => classesOf(id, config))];
+  const settings = { ...config, meanings, ...locationIn(get("location")) };
   const lines: string[] = [];
   await using site = new ScriptedSite(
     settings,
@@ -187,6 +188,14 @@ function deviceOf(entry: YamlEntry, { devices }: Config): ScriptedDevice {
     ),
     isOnline: true,
   };
+}
+
+/** A real device gets these classes from the rule that decodes its messages, but a scripted one sends none. */
+function classesOf(device: string, { plain }: Config): NonNullable<Config["meanings"]> {
+  return plain.rules
+    .filter(({ family }) => device.startsWith(`${family}-`))
+    .flatMap(({ fields }) => fields)
+    .flatMap(({ state, class: named }) => (state && named ? { device, state, class: named } : []));
 }
 
 function stateIn(entry: YamlEntry): Value | null {

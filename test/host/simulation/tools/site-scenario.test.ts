@@ -20,3 +20,11 @@ test.each(CASES)("%s fails a scenario that expects no alert", async (code, site,
   );
   expect((await play("expect-no-alert: SMOKE")).failure).toBeUndefined();
 });
+
+test("a state has the class that a rule for its family gives it", async () => {
+  const fields = "[{ path: wet, state: wet, class: moisture }]";
+  const site = `plain: { rules: [{ family: floor, topic: "floor/{device}", fields: ${fields} }] }`;
+  const steps = ["delay: 1m", "expect-alert: none", "report: { floor-a: { wet: true } }"];
+  const devices = "{ floor-a: { states: { wet: false } } }";
+  expect((await playScenario(site, devices, [...steps, "expect-alert: WATER_LEAK"])).failure).toBeUndefined();
+});
